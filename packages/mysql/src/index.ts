@@ -104,7 +104,7 @@ export { ddlErrors, isStructureError } from "./ddl/core/errors.ts";
 export { ddlEventTypes } from "./ddl/core/event-types.ts";
 export { asCondition, readsBytes } from "./ddl/core/family-functions.ts";
 export { createLexer, type ServerFlavor, type Token as SqlToken, tokenize } from "./ddl/core/lexer.ts";
-export { keyedColumn, withShortParts } from "./ddl/core/long-keys.ts";
+export { unhashedPart, withShortParts } from "./ddl/core/long-keys.ts";
 export {
   type NameInText,
   outlineStatement,

@@ -85,9 +85,13 @@ test.each([
   expect(await reportedDifferences(mariadb, mysql9, { copied, prepared, logged: "DO 0" })).toEqual([expect.stringContaining(difference)]);
 });
 
-test("an SRID that MariaDB does not enforce is reported", async () => {
-  const reports = await reportedDifferences(mysql8, mariadb, { copied: table("a POINT SRID 4326"), logged: "DO 0" });
-  expect(reports).toEqual([expect.stringContaining("column a: SRID is 4326 in the source and none in the target")]);
+test.each([
+  ["a POINT SRID 4326", "SRID is 4326 in the source and none in the target"],
+  ["a ENUM(0xff, 'x') CHARSET binary", "members that are not UTF-8"],
+])("what MariaDB does not get of %s is reported", async (column, difference) => {
+  expect(await reportedDifferences(mysql8, mariadb, { copied: table(column), logged: "DO 0" })).toEqual([
+    expect.stringContaining(difference),
+  ]);
 });
 
 describe.each([
@@ -125,6 +129,7 @@ test("strings keep their characters after MySQL has converted them to their colu
 test.each([
   ["a INT, b INT CHECK (b > a), c TEXT CHECK (LENGTH(c))", "ADD e INT CHECK (IF(a > 0, e > a, 1))"],
   ["a INT, CHECK (CASE WHEN a > 0 THEN a < 9 ELSE 1 END)", "DROP CONSTRAINT CONSTRAINT_1"],
+  ["a TEXT, b VARCHAR(768), UNIQUE (a(1000)), UNIQUE (id, b)", "MODIFY a MEDIUMTEXT"],
   ["a TEXT, b VARCHAR(900), KEY (b)", "ADD KEY (a)"],
   ["a VARCHAR(9), b VARCHAR(9), KEY (a), UNIQUE (b)", "MODIFY a TEXT, CHANGE b c VARCHAR(2000)"],
   ["a VARCHAR(700), b VARCHAR(700), c TEXT UNIQUE, UNIQUE (a, b)", "DROP c, RENAME COLUMN a TO e"],
@@ -156,12 +161,13 @@ test.each([
 test("what may treat new rows differently is named, and nothing else", async () => {
   const usual = `j JSON, n INT CHECK (n BETWEEN 0 AND 9), s CHAR(36) DEFAULT UUID() UNIQUE, x TEXT DEFAULT 'a/b', d DATE DEFAULT CURDATE(),
     m DATETIME(6) DEFAULT NOW(6), e DATETIME DEFAULT (NOW() + INTERVAL 1 DAY), CHECK (s IN ('a', 'b') OR x LIKE '%@%' OR d > '2020-01-01')`;
-  const others = `u UUID, r TIME DEFAULT CURTIME(3), p TEXT CHECK (p REGEXP '[[:punct:]]'), k VARCHAR(9) COLLATE uca1400_ai_ci UNIQUE,
+  const others = `u UUID, g POINT, r TIME DEFAULT CURTIME(3), p TEXT CHECK (p REGEXP '[[:punct:]]'), k VARCHAR(9) COLLATE uca1400_ai_ci UNIQUE,
     CONSTRAINT c CHECK (JSON_EXTRACT(j, '$.k') = 'a')`;
   const [warning, ...more] = await doubtsOf(await prepare(mariadb, mysql9, { copied: table(`${usual}, ${others}`), logged: "DO 0" }));
   expect([warning?.code, more]).toEqual([26135, []]);
   expect(warning?.detail.split(/[:;] /).slice(1)).toEqual([
     "u is text, not UUID",
+    "only MySQL puts latitude first if a value of g has an SRID",
     "the default of r may give other values",
     "the check of p may accept other rows",
     "check c may accept other rows",
@@ -219,4 +225,15 @@ test("between series of MySQL, a check with a division is reported", async () =>
   const copied = table("a INT, r DECIMAL(9,4), s TEXT, CONSTRAINT c CHECK (r = a / 3), CHECK (s <> 'n/a')");
   const detail = expect.stringContaining("check c may accept other rows");
   expect(await doubtsOf(await prepare(mysql8, mysql9, { copied, logged: "DO 0" }))).toMatchObject([{ code: 26135, detail }]);
+});
+
+test("a unique prefix that MySQL cannot index is not cut", () => {
+  const rows = "(1, CONCAT(REPEAT('x', 999), 'a')), (2, CONCAT(REPEAT('x', 999), 'b'))";
+  return expectAlike(mariadb, mysql9, { copied: `${table("a TEXT, UNIQUE (a(1000))")}; INSERT t VALUES ${rows}`, logged: "DO 0" });
+});
+
+test("a string whose bytes matter keeps its charset", async () => {
+  const create = `${table("a CHAR(9), b BIGINT AS (CRC32(CONCAT(a, '§')))")} CHARSET latin1`;
+  const copied = `${create}; INSERT t (id, a) VALUES (1, 'ä'); ALTER TABLE t ADD z INT`;
+  for (const target of [mysql9, mariadb]) await check(mysql8, target, { copied, logged: "DO 0" });
 });

@@ -20,6 +20,9 @@ export function writeRisks(source: TableDefinition, target: TableDefinition): Co
     const isOtherDefault = !plainDefault.test(defaultSql) && (isOtherNow || differs(defaultSql, type));
     return [
       ...(typeFacts[type.name].textForm === undefined ? [] : [`${name} is text, not ${type.name.toUpperCase()}`]),
+      ...(typeFacts[type.name].family === "geometry" && type.srid !== 0
+        ? [`only MySQL puts latitude first if a value of ${name} has an SRID`]
+        : []),
       ...(isOtherDefault ? [`the default of ${name} may give other values`] : []),
       ...(isOtherCheck(check) ? [`the check of ${name} may accept other rows`] : []),
     ];

@@ -5,11 +5,11 @@ import {
   asCondition,
   definitionToStatement,
   findColumn,
-  keyedColumn,
   needsExpression,
   quoteIdentifier,
   shortCheckNamer,
   type TableDefinition,
+  unhashedPart,
   withShortParts,
 } from "@skein/mysql";
 import { type AlteredTable, isSameCheck, withChecksApart } from "./explicit-alter.ts";
@@ -42,11 +42,10 @@ function refittedKeys({ changes }: AlterTable, { after, target }: AlteredTable):
   );
   return definitionToStatement(target).indexes.flatMap((index): Change[] => {
     const { name = "PRIMARY" } = index;
-    const columns = index.parts.flatMap((part) => keyedColumn(part)?.toLowerCase() ?? []);
+    const columns = index.parts.flatMap((part) => unhashedPart(part).column?.toLowerCase() ?? []);
     if (columns.length < index.parts.length || handled.some((one) => one.toLowerCase() === name.toLowerCase())) return [];
     if (!converts && !columns.some((column) => touched.has(column))) return [];
-    const parts = index.parts.flatMap((written, at) => {
-      const { expression: _, ...part } = written;
+    const parts = index.parts.map(unhashedPart).flatMap((part, at) => {
       const old = columns[at] ?? "";
       const column = newNames.get(old) ?? (origins.has(old) ? null : old);
       return column === null ? [] : { ...part, column };

@@ -13,13 +13,13 @@ import {
   isRowStart,
   isSameCondition,
   isSameExpression,
-  keyedColumn,
   mapCharset,
   mapCollation,
   quoteTable,
   type ServerFlavor,
   type TableDefinition,
   typeFacts,
+  unhashedPart,
   unquote,
 } from "@skein/mysql";
 import type { Route } from "../../filter/core/router.ts";
@@ -58,6 +58,7 @@ export function definitionDifferences(source: TableDefinition, target: TableDefi
     ...differences,
     ...constraintDifferences(source, target),
     ...blobDifferences(source, target, families),
+    ...(families.source === families.target ? [] : source.columns.flatMap(binaryMembers)),
     ...expressionDifferences(source, target, families),
   ];
 }
@@ -102,6 +103,12 @@ function blobDifferences({ charset, columns }: TableDefinition, target: TableDef
   return columns
     .filter((column) => column.type.name.endsWith("blob") && isText(column) && isText(findColumn(target.columns, column.name)))
     .map(({ name }) => `column ${name}: default is in ${charset} in the source and in UTF-8 in the target`);
+}
+
+/** A definition holds members as text, so it cannot tell the byte FF from the letter ÿ. */
+function binaryMembers({ name, type }: ColumnDefinition): string[] {
+  const isAmbiguous = type.charset === "binary" && type.members?.some((member) => /[\x80-\xff]/.test(member));
+  return isAmbiguous ? [`column ${name}: members that are not UTF-8 have other bytes in the target`] : [];
 }
 
 /** An application drops its constraints by the names that it gave them, also those that are not enforced. */
@@ -274,9 +281,8 @@ function bytesText(literal: string): string {
 function indexText(index: IndexDefinition, columns: readonly ColumnDefinition[], families: Families): string {
   const { kind, parts, invisible, using, options = [] } = index;
   const isSameFamily = families.source === families.target;
-  const texts = parts.flatMap((part) => {
-    const { column, prefixLength, descending } = part;
-    const name = keyedColumn(part) ?? "an expression";
+  const texts = parts.map(unhashedPart).flatMap(({ column, prefixLength, descending }) => {
+    const name = column ?? "an expression";
     if (!isSameFamily && column !== null && !columns.some((one) => one.name === column)) return [];
     const prefix = prefixLength === undefined || kind === "spatial" ? "" : `(${prefixLength})`;
     return [`${name.toLowerCase()}${prefix}${descending && families.target !== "tidb" ? " DESC" : ""}`];

@@ -280,7 +280,7 @@ function keepKeys(draft: Draft, context: BuildContext, changes: readonly AlterCh
         refuse("unknownKeyColumn", part.column, `key ${index.name} lost its column ${part.column}`);
       const fitted: Mutable<IndexPart> = { ...part, column: column.name };
       if (columns.replaced.has(part.column.toLowerCase())) {
-        fitPrefix(fitted, column.type);
+        fitPrefix(fitted, column.type, index.kind, context);
         if (fitted.prefixLength === undefined) implicitPrefix(fitted, column.type, index.kind, context);
       }
       parts.push(fitted);

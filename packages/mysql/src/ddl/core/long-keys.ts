@@ -1,7 +1,7 @@
 /** MariaDB takes keys of any length: it keeps a hidden hash for a unique one, and a prefix for others. MySQL needs both spelled out. */
 import { quoteIdentifier } from "../../core/quote.ts";
 import type { ColumnDefinition, IndexPart, TableDefinition } from "../../core/table.ts";
-import { typeFacts } from "../../core/type-facts.ts";
+import { type TypeName, typeFacts } from "../../core/type-facts.ts";
 import type { IndexSpec } from "./ast.ts";
 import { charsetBytesMax } from "./collations.ts";
 import { findColumn, keyPartBytesMax } from "./table-builder.ts";
@@ -9,14 +9,14 @@ import { findColumn, keyPartBytesMax } from "./table-builder.ts";
 /** The same object if MySQL takes the key as it is. */
 export function withShortParts(index: IndexSpec, { columns }: TableDefinition): IndexSpec {
   if (index.kind !== "unique" && index.kind !== "index") return index;
-  const whole = index.parts.map(({ column, prefixLength }) => (prefixLength === undefined ? findColumn(columns, column ?? "") : undefined));
-  const sizes = whole.map((column) => (column === undefined ? 0 : keyBytes(column)));
+  const keyed = index.parts.map(({ column }) => findColumn(columns, column ?? ""));
+  const sizes = keyed.map((column, at) => (column === undefined ? 0 : keyBytes(column, index.parts[at]?.prefixLength)));
   const areLongTogether = sizes.filter((size) => size <= keyPartBytesMax).reduce((sum, size) => sum + size, 0) > keyPartBytesMax;
   const bytesMax = index.kind === "unique" && areLongTogether ? hashBytes : keyPartBytesMax;
   const parts = index.parts.map((part, at) => {
-    const column = whole[at];
-    if (column === undefined || keyBytes(column) <= bytesMax) return part;
-    return index.kind === "unique" ? hashOf(column) : { ...part, prefixLength: longestPrefix(column) };
+    const column = keyed[at];
+    if (column === undefined || keyBytes(column, part.prefixLength) <= bytesMax) return part;
+    return index.kind === "unique" ? hashOf(column, part) : { ...part, prefixLength: longestPrefix(column) };
   });
   if (parts.every((part, at) => part === index.parts[at])) return index;
   const { using: _, ...rest } = index;
@@ -24,29 +24,30 @@ export function withShortParts(index: IndexSpec, { columns }: TableDefinition): 
   return { ...rest, parts, ...(name == null ? {} : { name }) };
 }
 
-/** The part's column, also if `withShortParts` has put a hash in its place. */
-export function keyedColumn({ column, expression = "" }: IndexPart): string | null {
-  return (
-    column ??
-    /^\(?unhex\(sha2\((?:weight_string\()?(?:rtrim\()?`((?:[^`]|``)+)`\)*,256\)+$/.exec(expression)?.[1]?.replaceAll("``", "`") ??
-    null
-  );
+const hashed = /^\(?unhex\(sha2\((?:weight_string\()?(?:rtrim\()?(?:left\()?`((?:[^`]|``)+)`(?:,(\d+)\))?\)*,256\)+$/;
+
+/** The part that a hash of `withShortParts` stands for. Any other stays as it is. */
+export function unhashedPart(part: IndexPart): IndexPart {
+  const [, name, prefix] = hashed.exec(part.expression ?? "") ?? [];
+  return name === undefined
+    ? part
+    : { column: name.replaceAll("``", "`"), ...(prefix === undefined ? {} : { prefixLength: Number(prefix) }) };
 }
 
 const hashBytes = 32;
+const fixedBytes: Partial<Record<TypeName, number>> = { smallint: 2, mediumint: 3, date: 3, int: 4, timestamp: 4, datetime: 5, bigint: 8 };
 
-/** Counts only strings. No TEXT or BLOB fits a key whole. */
-function keyBytes({ type: { name, length = 1, charset } }: ColumnDefinition): number {
-  if (/text$|blob$/.test(name)) return Number.POSITIVE_INFINITY;
-  return /char$|binary$/.test(name) ? length * charsetBytesMax(charset ?? "binary") : 0;
+/** A lower bound, so that no key that fits is hashed. No TEXT or BLOB fits whole. */
+function keyBytes({ type: { name, length = Infinity, charset } }: ColumnDefinition, prefixLength = length): number {
+  return /text$|blob$|char$|binary$/.test(name) ? prefixLength * charsetBytesMax(charset ?? "binary") : (fixedBytes[name] ?? 1);
 }
 
 function longestPrefix({ type: { name, charset } }: ColumnDefinition): number {
   return Math.floor(Math.min(keyPartBytesMax, typeFacts[name].bytesMax ?? keyPartBytesMax) / charsetBytesMax(charset ?? "binary"));
 }
 
-function hashOf({ name, type: { collation } }: ColumnDefinition): IndexPart {
-  const value = quoteIdentifier(name);
+function hashOf({ name, type: { collation } }: ColumnDefinition, { prefixLength }: IndexPart): IndexPart {
+  const value = prefixLength === undefined ? quoteIdentifier(name) : `left(${quoteIdentifier(name)},${prefixLength})`;
   const compared = typeof collation !== "string" ? value : `weight_string(${collation.includes("_nopad_") ? value : `rtrim(${value})`})`;
   return { column: null, expression: `unhex(sha2(${compared},256))` };
 }

@@ -60,6 +60,12 @@ const plainDefault =
 const stringOrName =
   /(?:((?:`[^`]*`)+|(?<![\p{L}\d_$])[\p{L}\d_$]+)\s*(->>?)\s*)?(?:\b_(?:utf8\w*|latin1|ascii) ?|\b(_binary ?))?('(?:[^'\\]|''|\\.)*')|`[^`]*`/gisu;
 
+/** Strings and quoted names match too, so that nothing in them does. */
+const hexWithCharset = /'(?:[^'\\]|''|\\.)*'|`[^`]*`|\b_(?!binary)(\w+) (0x\w+)/gs;
+
+const asConversion = (whole: string, charset?: string, hex?: string): string =>
+  hex === undefined ? whole : `convert(${hex} using ${charset})`;
+
 function hexSql(text: string): string {
   return `x'${Array.from(new TextEncoder().encode(text), (byte) => byte.toString(16).padStart(2, "0")).join("")}'`;
 }
@@ -314,16 +320,15 @@ class Printer {
   #expression(written: string): string {
     const sql = withPortableNames(written);
     if (this.#dialect !== "mariadb") return this.#withKnownFunctions(sql);
-    return this.#withKnownFunctions(withMariadbCalls(sql)).replaceAll(
-      stringOrName,
-      (whole, column?: string, arrow?: string, binary?: string, literal?: string) => {
+    return this.#withKnownFunctions(withMariadbCalls(sql))
+      .replaceAll(hexWithCharset, asConversion)
+      .replaceAll(stringOrName, (whole, column?: string, arrow?: string, binary?: string, literal?: string) => {
         if (literal === undefined) return whole;
         if (arrow === undefined && binary !== undefined) return /[^ -~]|\\/.test(literal) ? hexSql(unquote(literal)) : whole;
         if (arrow === undefined) return literal;
         const extracted = `json_extract(${column},${literal})`;
         return arrow === "->>" ? `json_unquote(${extracted})` : extracted;
-      },
-    );
+      });
   }
 
   #withKnownFunctions(sql: string): string {

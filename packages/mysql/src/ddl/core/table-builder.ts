@@ -482,7 +482,7 @@ function buildIndex(
     if (spec.kind === "fulltext" || spec.kind === "spatial") {
       delete built.prefixLength;
       delete built.descending;
-    } else fitPrefix(built, column.type);
+    } else fitPrefix(built, column.type, spec.kind, context);
     if (spec.kind !== "fulltext" && spec.kind !== "spatial" && built.prefixLength === undefined)
       implicitPrefix(built, column.type, spec.kind, context);
     return built;
@@ -502,9 +502,11 @@ function buildIndex(
 }
 
 /** Drops a prefix that covers the whole column, or whose type does not support prefixes. */
-export function fitPrefix(part: Mutable<IndexPart>, type: ColumnType): void {
+export function fitPrefix(part: Mutable<IndexPart>, type: ColumnType, kind: IndexSpec["kind"], { flavor }: BuildContext): void {
   if (part.prefixLength === undefined) return;
   if (/text$|blob$/.test(type.name)) {
+    // MariaDB hashes a unique prefix of any length.
+    if (flavor === "mariadb" && kind === "unique") return;
     const bytes = typeof type.charset === "string" ? charsetBytesMax(type.charset) : 1;
     part.prefixLength = Math.min(part.prefixLength, Math.floor(keyPartBytesMax / bytes));
     return;
