@@ -9,12 +9,14 @@ const sessionCheckMs = 20;
 export class Control {
   readonly #world: World;
   readonly #endpoint: MysqlEndpoint;
+  readonly #session: Readonly<Record<string, string>>;
   readonly #closed = new AbortController();
   #connection: Connection | null;
   #queue: Promise<unknown> = Promise.resolve();
 
   /** Without a `connection`, it opens one when it is first used. */
-  constructor(world: World, endpoint: MysqlEndpoint, connection: Connection | null) {
+  constructor(world: World, endpoint: MysqlEndpoint, connection: Connection | null, session: Readonly<Record<string, string>> = {}) {
+    this.#session = session;
     this.#world = world;
     this.#endpoint = endpoint;
     this.#connection = connection;
@@ -24,7 +26,7 @@ export class Control {
     const run = async () => {
       this.#closed.signal.throwIfAborted();
       if (this.#connection?.isOpen !== true)
-        this.#connection = await openConnection(this.#world, this.#endpoint, { mode: "bytes", signal });
+        this.#connection = await openConnection(this.#world, this.#endpoint, { mode: "bytes", session: this.#session, signal });
       return await work(this.#connection);
     };
     const result = this.#queue.then(run, run);

@@ -204,7 +204,8 @@ class FencedTarget implements Target {
     this.#config = config;
     this.#options = options;
     this.#control = new Control(world, config.endpoint, control);
-    this.#tableReader = new Control(world, config.endpoint, null);
+    // Servers print the default of a TIMESTAMP in the session's zone, and a copy reads the source in UTC.
+    this.#tableReader = new Control(world, config.endpoint, null, { time_zone: "+00:00" });
     this.serverVersion = control.serverVersion;
     this.flavor = control.flavor;
     this.isTiDB = control.isTiDB;
