@@ -7,7 +7,7 @@ import { commentVersion, hasJsonTable, nameFolding, readServerDefaults } from ".
 import { createFilterRisks } from "./core/filter-risks.ts";
 import { foreignCheckpoints } from "./core/foreign-checkpoints.ts";
 import { versionRisks } from "./core/generated-risks.ts";
-import { type DeleteLink, deleteLinks, memberCascadeRisks, missedCascadeRisks } from "./core/missed-cascades.ts";
+import { type DeleteLink, deleteLinks, keyOrderRisks, memberCascadeRisks, missedCascadeRisks } from "./core/missed-cascades.ts";
 import type { CheckProblem } from "./core/report.ts";
 import { routeRisks } from "./core/route-risks.ts";
 import { rowFilterProblems } from "./core/row-filters.ts";
@@ -64,8 +64,9 @@ export async function structureProblems(
     const begun = continues ? await begunTables(source, target, signal) : null;
     const servers = [connection, target];
     const losesJsonTypes = servers.every(({ flavor }) => flavor === "mysql") && !servers.every(hasJsonTable);
-    const hasCascades = replicates && (await logsCascades(connection, signal));
-    const cascadesDiffer = replicates && !hasCascades && (await logsCascades(target, signal));
+    const hasCascades = await logsCascades(connection, signal);
+    const hasOwnCascades = hasCascades || (await logsCascades(target, signal));
+    const cascadesDiffer = replicates && !hasCascades && hasOwnCascades;
     if (cascadesDiffer) links.push(...deleteLinks(definitions));
     const selection = selectionOf(subtask);
     if (subtask.mode !== "dump") schemas.push(...(await readRoutedSchemas(connection, selection, subtask.metaSchema, signal)));
@@ -92,6 +93,7 @@ export async function structureProblems(
         ...versionRisks(own.definition, there, connection, target),
         ...(losesJsonTypes ? jsonRisks(own.definition, there) : []),
         ...(replicates && !hasCascades ? cascadeRisks(own.definition, isMigrated) : []),
+        ...(hasOwnCascades ? keyOrderRisks(own.definition, cascadesDiffer) : []),
         ...(cascadesDiffer ? memberCascadeRisks(own.definition) : []),
         ...(replicates ? filterRisks(own.definition, there, hasCascades) : []),
       ];

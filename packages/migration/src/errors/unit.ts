@@ -67,6 +67,11 @@ export const unitErrors = {
     (column: string) => `decimals, dates and binary values inside JSON column ${column} become doubles and strings in the target`,
     "No action is needed if the documents were written as text. Otherwise please use MySQL 8.0.17 or later on both sides, or a LONGTEXT column in the target.",
   ),
+  sessionDependentPart: check(
+    26136,
+    (part: string, settings: string) => `${part} may depend on ${settings}, and the task writes in UTC with the target's other settings`,
+    "Unless the application does too, please leave it out of the target's table, and add it from a session like the application's when you switch over.",
+  ),
   writesMayDiffer: check(
     26135,
     (table: string, parts: string) => `the target may treat new rows of ${table} differently: ${parts}`,

@@ -10,7 +10,7 @@ import { type CodedError, type Logger, TaskGroup, unlessAborted, type World } fr
 import { type Connection, currentPosition, type MysqlEndpoint, openConnection, type Position, quoteTable } from "@skein/mysql";
 import type { FilterRisks } from "../check/core/filter-risks.ts";
 import { versionRisks } from "../check/core/generated-risks.ts";
-import { memberCascadeRisks, missedCascadeRisks } from "../check/core/missed-cascades.ts";
+import { keyOrderRisks, memberCascadeRisks, missedCascadeRisks } from "../check/core/missed-cascades.ts";
 import { cascadeRisks, memberRisks, partitionRisks, valueRisks } from "../check/core/value-risks.ts";
 import { readRoutedSchemas, schemaRisks } from "../check/schema-defaults.ts";
 import { compareDefinition, type Shown, showTable } from "../compare/definitions.ts";
@@ -289,6 +289,7 @@ async function warningsOf(
     ...(own.flavor === "mysql" || (target.flavor === "mysql" && !target.isTiDB) ? partitionRisks(own.definition, there) : []),
     ...versionRisks(own.definition, there, { flavor: own.flavor, serverVersion }, target),
     ...memberRisks(own.definition, there),
+    ...(hasCascades || cascadesDiffer ? keyOrderRisks(own.definition, cascadesDiffer) : []),
     ...(cascadesDiffer ? memberCascadeRisks(own.definition) : []),
     ...(hasCascades ? [] : cascadeRisks(own.definition, (of, parent) => tables.isWanted(of, parent))),
     ...filterRisks(own.definition, there, hasCascades),

@@ -114,7 +114,7 @@ test("dates in their usual forms are converted between families", () =>
 test("a cascade over a key that loses its padding is reported", async () => {
   const key = "k VARCHAR(9) COLLATE utf8mb4_uca1400_ai_ci";
   const logged = `CREATE TABLE p (${key} PRIMARY KEY); CREATE TABLE c (${key}, FOREIGN KEY (k) REFERENCES p (k) ON DELETE CASCADE)`;
-  expect(await warningsOf(await prepare(mariadb11, mysql9, { copied: oneRow, logged }))).toMatchObject([{ code: 26110 }]);
+  expect(await warningsOf(await prepare(mariadb11, mysql9, { copied: oneRow, logged }))).toMatchObject([{ code: 26110 }, { code: 26135 }]);
 });
 
 const fromMariadb: Record<string, History> = {

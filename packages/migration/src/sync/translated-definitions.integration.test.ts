@@ -161,7 +161,8 @@ test.each([
 test("what may treat new rows differently is named, and nothing else", async () => {
   const usual = `j JSON, n INT CHECK (n BETWEEN 0 AND 9), s CHAR(36) DEFAULT UUID() UNIQUE, x TEXT DEFAULT 'a/b', d DATE DEFAULT CURDATE(),
     m DATETIME(6) DEFAULT NOW(6), e DATETIME DEFAULT (NOW() + INTERVAL 1 DAY), CHECK (s IN ('a', 'b') OR x LIKE '%@%' OR d > '2020-01-01')`;
-  const others = `u UUID, g POINT, r TIME DEFAULT CURTIME(3), p TEXT CHECK (p REGEXP '[[:punct:]]'), k VARCHAR(9) COLLATE uca1400_ai_ci UNIQUE,
+  const others = `u UUID, g POINT, r TIME DEFAULT CURTIME(3), x2 DATETIME DEFAULT (e),
+    p TEXT CHECK (p REGEXP '[[:punct:]]'), k VARCHAR(9) COLLATE uca1400_ai_ci UNIQUE,
     CONSTRAINT c CHECK (JSON_EXTRACT(j, '$.k') = 'a')`;
   const [warning, ...more] = await doubtsOf(await prepare(mariadb, mysql9, { copied: table(`${usual}, ${others}`), logged: "DO 0" }));
   expect([warning?.code, more]).toEqual([26135, []]);
@@ -169,6 +170,7 @@ test("what may treat new rows differently is named, and nothing else", async () 
     "u is text, not UUID",
     "only MySQL puts latitude first if a value of g has an SRID",
     "the default of r may give other values",
+    "the default of x2 may give other values",
     "the check of p may accept other rows",
     "check c may accept other rows",
     "key k no longer ignores trailing spaces",
@@ -236,4 +238,33 @@ test("a string whose bytes matter keeps its charset", async () => {
   const create = `${table("a CHAR(9), b BIGINT AS (CRC32(CONCAT(a, '§')))")} CHARSET latin1`;
   const copied = `${create}; INSERT t (id, a) VALUES (1, 'ä'); ALTER TABLE t ADD z INT`;
   for (const target of [mysql9, mariadb]) await check(mysql8, target, { copied, logged: "DO 0" });
+});
+
+test("indexes and checks that depend on the session are named", async () => {
+  const copied =
+    table(`a TIMESTAMP, b TIMESTAMP, d DATETIME, KEY (a), KEY ((DATE(d))), CHECK (b IS NULL OR b > a), CHECK (d > '2020-01-01'),
+    KEY day ((DATE(a))), KEY third ((id / 3)), CONSTRAINT mixed CHECK (d <= a), CONSTRAINT since CHECK (a > '2020-01-01')`);
+  const warnings = await doubtsOf(await prepare(mysql8, mysql9, { copied, logged: "DO 0" }));
+  expect(warnings.map(({ code, detail }) => `${code} ${detail.split(",")[0]}`)).toEqual([
+    "26136 index day of `d`.`t` may depend on the time zone",
+    "26136 index third of `d`.`t` may depend on div_precision_increment",
+    "26136 check mixed of `d`.`t` may depend on the time zone",
+    "26136 check since of `d`.`t` may depend on the time zone",
+  ]);
+});
+
+test("the target's time zone makes no TIMESTAMP default differ", async () => {
+  await mysql9.sql("SET GLOBAL time_zone = '+09:00'");
+  const history = { copied: table("a TIMESTAMP NULL DEFAULT '2020-06-01 10:00:00'"), logged: "INSERT t (id) VALUES (1); DELETE FROM t" };
+  await expectAlike(mariadb, mysql9, history).finally(() => mysql9.sql("SET GLOBAL time_zone = SYSTEM"));
+});
+
+test("two foreign keys to one parent are reported if their order decides a delete", async () => {
+  const keys = (rule: string) => `a INT, b INT, FOREIGN KEY (a) REFERENCES p (id) ON DELETE ${rule}, FOREIGN KEY (b) REFERENCES p (id)`;
+  const copied = `CREATE TABLE p (id INT PRIMARY KEY); ${table(keys("CASCADE"))}; CREATE TABLE u (${keys("RESTRICT")})`;
+  const warnings = async (source: DatabaseServer, target: DatabaseServer) =>
+    await doubtsOf(await prepare(source, target, { copied, logged: "DO 0" }));
+  expect(await warnings(mysql8, mysql9)).toMatchObject([{ code: 26133 }]);
+  expect(await warnings(mysql9, mariadb)).toMatchObject([{ code: 26135 }]);
+  expect(await warnings(mysql8, mariadb)).toEqual([]);
 });

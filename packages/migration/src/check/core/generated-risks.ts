@@ -23,7 +23,9 @@ export function generatedRisks(
   if (column.generated === undefined) return [];
   const risks: CodedError[] = [];
   const name = `${quoteTable(source.schema, source.name)}.${quoteIdentifier(column.name)}`;
-  if (isPersisted(column, target) && dependsOnZone(column, target.columns)) risks.push(dmErrors.zoneDependentColumn([name]));
+  // MariaDB 11 fixes the moment of a date that is compared with a TIMESTAMP when the table is defined.
+  const isFixed = isPersisted(column, target) || dateLiteral.test(column.generated.expression);
+  if (isFixed && dependsOnZone(column, target.columns)) risks.push(dmErrors.zoneDependentColumn([name]));
   if (isPersisted(column, target)) {
     const settings = settingsOf(column, target.columns);
     if (settings.length > 0) risks.push(dmErrors.settingDependentColumn([name, settings.join(", ")]));
@@ -33,6 +35,38 @@ export function generatedRisks(
   if (differs || mapsCaseDifferently(column, source, target, isTiDB, isOtherFamily)) risks.push(dmErrors.familyDependentColumn([name]));
   if ((isOtherFamily || isTiDB) && dependsOnCharset(column)) risks.push(dmErrors.charsetDependentColumn([name]));
   return risks;
+}
+
+/** An index on an expression stores what the writing session computes, so a reader with other settings misses rows. */
+export function sessionRisks(source: TableDefinition, { columns, indexes, checks }: TableDefinition): CodedError[] {
+  const table = quoteTable(source.schema, source.name);
+  const conditions = [
+    ...checks.filter(({ enforced }) => enforced).map(({ name, expression }) => ({ part: `check ${name}`, expression })),
+    ...columns.flatMap(({ name, check }) => (check === undefined ? [] : { part: `the check of ${name}`, expression: check })),
+  ];
+  const keys = indexes.flatMap(({ name, parts }) =>
+    parts.flatMap(({ expression }) => (expression === undefined ? [] : { part: `index ${name}`, expression })),
+  );
+  return [...keys, ...conditions].flatMap(({ part, expression }, at) => {
+    const column = computedColumn(expression);
+    const isKey = at < keys.length;
+    const usesZone = dependsOnZone(column, columns) && (isKey || readsLocalTime(expression, columns));
+    const settings = [...(usesZone ? ["the time zone"] : []), ...(isKey ? settingsOf(column, columns) : [])];
+    return settings.length === 0 ? [] : dmErrors.sessionDependentPart([`${part} of ${table}`, settings.join(", ")]);
+  });
+}
+
+/** Lets any expression be judged like a generated column. */
+export function computedColumn(expression: string, type: ColumnDefinition["type"] = { name: "int" }): ColumnDefinition {
+  return { name: "", type, nullable: true, generated: { expression, stored: true } };
+}
+
+const dateLiteral = /'\d{4}-\d/;
+
+/** Comparing TIMESTAMPs with each other, or with NULL, gives the same in any zone. */
+function readsLocalTime(expression: string, columns: readonly ColumnDefinition[]): boolean {
+  const isLocal = ({ name, type }: ColumnDefinition) => /^(?:date|time|datetime)$/.test(type.name) && mentions(expression, name);
+  return dateLiteral.test(expression) || /\w\(/.test(expression) || columns.some(isLocal);
 }
 
 function isPortable(column: ColumnDefinition, columns: readonly ColumnDefinition[]): boolean {

@@ -11,7 +11,7 @@ import {
 } from "@skein/mysql";
 import { dmErrors } from "../../errors.ts";
 import { isCascading } from "../../sync/core/foreign-key-roles.ts";
-import { generatedRisks, losesPadding, mentions } from "./generated-risks.ts";
+import { generatedRisks, losesPadding, mentions, sessionRisks } from "./generated-risks.ts";
 import { writeRisks } from "./write-risks.ts";
 
 /** `existing` is null if the target has no such table yet. */
@@ -24,6 +24,7 @@ export function valueRisks(
   const table = quoteTable(source.schema, source.name);
   const target = existing ?? source;
   const risks = target.columns.flatMap((column) => columnRisks(column, source, existing, isTiDB, isOtherFamily));
+  risks.push(...sessionRisks(source, target));
   if (isTiDB || isOtherFamily) risks.push(...writeRisks(source, target));
   if (hasHiddenPeriod(source) || source.columns.some(isRowEnd)) risks.push(dmErrors.historyNotMigrated([table]));
   if (!isTiDB && /^(?:memory|heap)$/i.test(target.engine ?? "")) risks.push(dmErrors.memoryTable([table]));

@@ -2,22 +2,26 @@
 import type { CodedError } from "@skein/base";
 import { type ColumnDefinition, findColumn, quoteTable, type TableDefinition, typeFacts } from "@skein/mysql";
 import { dmErrors } from "../../errors.ts";
-import { dependsOnServer, losesPadding } from "./generated-risks.ts";
+import { computedColumn, dependsOnServer, losesPadding, mentions } from "./generated-risks.ts";
 
 const plainDefault = /^\(?(?:NULL|[-+.\de]+|0x\w*|(?:_\w+ ?|[bx])?'(?:[^'\\]|''|\\.)*')\)?$|^current_timestamp(?:\(\d?\))?$/is;
 const jsonCheck = /^\(?json_valid\(`(?:[^`]|``)+`\)\)?$/i;
 
 /** For a target of another family, or TiDB. Before it has the table, `target` is the source's. */
 export function writeRisks(source: TableDefinition, target: TableDefinition): CodedError[] {
-  const differs = (expression: string, type: ColumnDefinition["type"]) =>
-    dependsOnServer({ name: "", type, nullable: true, generated: { expression, stored: true } }, source);
-  const isOtherCheck = (check?: string) => check !== undefined && !jsonCheck.test(check) && differs(check, { name: "int" });
+  const differs = (expression: string, type?: ColumnDefinition["type"]) => dependsOnServer(computedColumn(expression, type), source);
+  const isOtherCheck = (check?: string) => check !== undefined && !jsonCheck.test(check) && differs(check);
+  // The families fill in the computed values of a row in different orders.
+  const computed = source.columns.filter(
+    ({ generated, defaultSql = "" }) => generated !== undefined || /^[(`]|^\w+\(|^current_/i.test(defaultSql),
+  );
+  const readsComputed = (expression: string) => computed.some(({ name }) => mentions(expression, name));
   const parts = source.columns.flatMap(({ name, type, check, defaultSql = "NULL" }) => {
     const there = findColumn(target.columns, name);
     if (there === undefined) return [];
     // MariaDB gives the current time the column's precision.
     const isOtherNow = defaultSql === "(now())" && (type.decimals ?? 0) > 0;
-    const isOtherDefault = !plainDefault.test(defaultSql) && (isOtherNow || differs(defaultSql, type));
+    const isOtherDefault = !plainDefault.test(defaultSql) && (isOtherNow || readsComputed(defaultSql) || differs(defaultSql, type));
     return [
       ...(typeFacts[type.name].textForm === undefined ? [] : [`${name} is text, not ${type.name.toUpperCase()}`]),
       ...(typeFacts[type.name].family === "geometry" && type.srid !== 0
