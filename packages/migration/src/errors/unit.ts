@@ -349,7 +349,7 @@ export const unitErrors = {
   stricterKey: syncUnit(
     36105,
     (tables: string, problem: string) => `a unique key of ${tables} in the target treats distinct source rows as duplicates: ${problem}`,
-    "Please change the target key to match the source's columns, prefix lengths and collations (or use a binary collation), then `resume-task`. If the table had rows before the copy, remove them.",
+    "Please change the target key to match the source's columns, prefix lengths and collations (or use a binary collation), or leave out a key on computed values until you switch over, then `resume-task`. If the table had rows before the copy, remove them.",
     { scope: "downstream" },
   ),
   charsetUnknown: syncUnit(

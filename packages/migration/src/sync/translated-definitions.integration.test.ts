@@ -268,3 +268,22 @@ test("two foreign keys to one parent are reported if their order decides a delet
   expect(await warnings(mysql9, mariadb)).toMatchObject([{ code: 26135 }]);
   expect(await warnings(mysql8, mariadb)).toEqual([]);
 });
+
+test.each(["UNIQUE ((DATE(a)))", "d DATE AS (DATE(a)), UNIQUE (d)"])("rows that collide in %s only in UTC stop the task", async (key) => {
+  const sql = `${table(`a TIMESTAMP NOT NULL, ${key}`)}; SET time_zone = '+08:00';
+    INSERT t (id, a) VALUES (1, '2024-01-01 09:00'), (2, '2024-01-02 07:30')`;
+  for (const history of copiedAndLogged(sql)) await check(mysql8, mysql9, { ...history, stopsWith: 36105 });
+  await expect(dumpAndLoad(mysql8, mysql9, sql)).rejects.toMatchObject({ code: 36105 });
+});
+
+test("a key on a value that all sessions compute alike lets the copy replace rows", () => {
+  const create = table("a VARCHAR(9), gone TIMESTAMP, live INT AS (IF(gone IS NULL, 1, NULL)), UNIQUE (live, (LOWER(a)))");
+  const [prepared = "", copied = ""] = ["old", "new"].map((value) => `${create}; INSERT t (id, a) VALUES (1, '${value}')`);
+  return check(mysql8, mysql9, { prepared, copied, logged: "DO 0" });
+});
+
+test("the copy tells members apart that their collation does not", () =>
+  check(mysql8, mysql9, {
+    copied: `SET sql_mode = ''; ${table("a ENUM('a', 'A') UNIQUE")}; INSERT t VALUES (1, 1), (2, 2)`,
+    logged: "DO 0",
+  }));

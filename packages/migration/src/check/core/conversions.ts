@@ -13,6 +13,9 @@ type Kind =
   | ("date" | "datetime" | "fraction" | "time" | "year")
   | "other";
 
+/** A generated column, a default, or without a type the expression of a check or an index. */
+export type Computed = Pick<ColumnDefinition, "generated"> & { readonly type?: ColumnType | undefined };
+
 export interface Conversions {
   /** It uses only functions and conversions that all kinds of server are known to perform alike. */
   readonly arePortable: boolean;
@@ -81,7 +84,7 @@ const withoutArguments: readonly (readonly [RegExp, Kind])[] = [
 const numericCalls = /^(?:abs|ceil|ceiling|floor|mod|round|sign|truncate)$/;
 const otherDateCalls = /^(?:str_to_date|last_day|timestamp|timestampdiff|yearweek|weekofyear|to_seconds|convert_tz)$/;
 
-export function conversionsOf({ type, generated }: ColumnDefinition, columns: readonly ColumnDefinition[]): Conversions {
+export function conversionsOf({ type, generated }: Computed, columns: readonly ColumnDefinition[]): Conversions {
   const walk = new Walk(columns);
   try {
     if (generated !== undefined) walk.store(parseFilter(bytesOf(generated.expression)), type);
@@ -102,8 +105,10 @@ class Walk {
     this.#columns = columns;
   }
 
-  store(node: Ast.Expression, type: ColumnType): void {
-    this.#convert(this.#kind(node), kindOfType(type));
+  /** Without a `type`, the value is kept as it is. */
+  store(node: Ast.Expression, type: ColumnType | undefined): void {
+    const kind = this.#kind(node);
+    if (type !== undefined) this.#convert(kind, kindOfType(type));
   }
 
   #kind(node: Ast.Expression): Kind {

@@ -10,7 +10,7 @@ import {
   type TableDefinition,
 } from "@skein/mysql";
 import { dmErrors } from "../../errors.ts";
-import { conversionsOf } from "./conversions.ts";
+import { type Computed, conversionsOf } from "./conversions.ts";
 
 /** `column` is the target's. */
 export function generatedRisks(
@@ -48,7 +48,7 @@ export function sessionRisks(source: TableDefinition, { columns, indexes, checks
     parts.flatMap(({ expression }) => (expression === undefined ? [] : { part: `index ${name}`, expression })),
   );
   return [...keys, ...conditions].flatMap(({ part, expression }, at) => {
-    const column = computedColumn(expression);
+    const column = computed(expression);
     const isKey = at < keys.length;
     const usesZone = dependsOnZone(column, columns) && (isKey || readsLocalTime(expression, columns));
     const settings = [...(usesZone ? ["the time zone"] : []), ...(isKey ? settingsOf(column, columns) : [])];
@@ -56,9 +56,8 @@ export function sessionRisks(source: TableDefinition, { columns, indexes, checks
   });
 }
 
-/** Lets any expression be judged like a generated column. */
-export function computedColumn(expression: string, type: ColumnDefinition["type"] = { name: "int" }): ColumnDefinition {
-  return { name: "", type, nullable: true, generated: { expression, stored: true } };
+export function computed(expression: string, type?: Computed["type"]): Computed {
+  return { type, generated: { expression, stored: true } };
 }
 
 const dateLiteral = /'\d{4}-\d/;
@@ -69,17 +68,23 @@ function readsLocalTime(expression: string, columns: readonly ColumnDefinition[]
   return dateLiteral.test(expression) || /\w\(/.test(expression) || columns.some(isLocal);
 }
 
-function isPortable(column: ColumnDefinition, columns: readonly ColumnDefinition[]): boolean {
+function isPortable(column: Computed, columns: readonly ColumnDefinition[]): boolean {
   return !dependsOnFamily(column.generated?.expression) && conversionsOf(column, columns).arePortable && !losesFractions(column, columns);
 }
 
 /** Whether another kind of server may compute this column of the source differently, even with the same settings. */
-export function dependsOnServer(column: ColumnDefinition, source: TableDefinition): boolean {
+export function dependsOnServer(column: Computed, source: TableDefinition): boolean {
   return !isPortable(column, source.columns) || comparesPadded(column, source) || dependsOnCharset(column);
 }
 
 /** MariaDB 11 has other default collations for Unicode, and another range for FROM_UNIXTIME(). */
 const changedInMariadb = / (?:using|charset) (?:utf|ucs)\w+\)|\bfrom_unixtime\(/;
+
+/** Whether every server and session computes the same from equal inputs. A cast gives text the collation of the defining session. */
+export function isReproducible(column: Computed, columns: readonly ColumnDefinition[]): boolean {
+  if (dependsOnZone(column, columns) || settingsOf(column, columns).length > 0 || dependsOnCharset(column)) return false;
+  return isPortable(column, columns) && !/\b(?:as\s+char|using)\b/i.test(column.generated?.expression ?? "");
+}
 
 /** Between two series of one family. `existing` is null if the target has no such table yet. */
 export function versionRisks(
@@ -116,7 +121,7 @@ export function dependsOnFamily(expression = ""): boolean {
  * MySQL keeps the charset that the defining session gave to literals. MariaDB does not, so a function of
  * their bytes, or a comparison that no column's collation decides, can have another result.
  */
-function dependsOnCharset({ generated }: ColumnDefinition): boolean {
+function dependsOnCharset({ generated }: Computed): boolean {
   const expression = generated?.expression ?? "";
   const literals = (expression.match(/`[^`]*`|'(?:[^'\\]|\\.)*'/g) ?? []).filter((text) => text.startsWith("'"));
   const code = expression.replaceAll(/`[^`]*`|'(?:[^'\\]|\\.)*'/g, (text) => text.charAt(0));
@@ -160,15 +165,15 @@ export function losesPadding(column: string, source: TableDefinition, target: Ta
   return paddedUca.test(own ?? "") && /_(?:uca1400|0900)_/.test(other ?? "");
 }
 
-function comparesPadded({ generated }: ColumnDefinition, { columns }: TableDefinition): boolean {
+function comparesPadded({ generated }: Computed, { columns }: TableDefinition): boolean {
   const expression = generated?.expression ?? "";
   if (!/[<=>]|\b(?:in|case|between|nullif)\b/i.test(expression)) return false;
   return columns.some(({ name, type }) => paddedUca.test(type.collation ?? "") && mentions(expression, name));
 }
 
 /** MySQL rounds the fractional seconds that do not fit, and MariaDB truncates them. */
-function losesFractions({ type, generated }: ColumnDefinition, columns: readonly ColumnDefinition[]): boolean {
-  if (generated === undefined || !type.name.includes("time")) return false;
+function losesFractions({ type, generated }: Computed, columns: readonly ColumnDefinition[]): boolean {
+  if (generated === undefined || type?.name.includes("time") !== true) return false;
   return columns.some((input) => mentions(generated.expression, input.name) && (input.type.decimals ?? 0) > (type.decimals ?? 0));
 }
 
@@ -183,13 +188,16 @@ function isPersisted({ name, generated }: ColumnDefinition, { indexes }: TableDe
   return generated?.stored === true || indexes.some(({ parts }) => parts.some(({ column }) => column === name));
 }
 
-function dependsOnZone(column: ColumnDefinition, columns: readonly ColumnDefinition[]): boolean {
+function dependsOnZone(column: Computed, columns: readonly ColumnDefinition[]): boolean {
   const expression = column.generated?.expression.toLowerCase();
   if (expression === undefined) return false;
-  if (/\b(?:from_unixtime|unix_timestamp)\(/.test(expression) || column.type.name === "timestamp") return true;
+  if (/\b(?:from_unixtime|unix_timestamp)\(/.test(expression) || column.type?.name === "timestamp") return true;
   const others = columns.filter((other) => other !== column);
+  const reading = expression.replaceAll(/`(?:[^`]|``)+`( is (?:not )?null\b)?/g, (name, test?: string) =>
+    test === undefined ? name : "0",
+  );
   return others
-    .filter(({ name }) => mentions(expression, name))
+    .filter(({ name }) => mentions(reading, name))
     .some((input) => input.type.name === "timestamp" || dependsOnZone(input, others));
 }
 
@@ -201,7 +209,7 @@ const settingUses: Readonly<Record<string, RegExp>> = {
   block_encryption_mode: /\baes_(?:en|de)crypt\(/,
 };
 
-function settingsOf(column: ColumnDefinition, columns: readonly ColumnDefinition[]): string[] {
+function settingsOf(column: Computed, columns: readonly ColumnDefinition[]): string[] {
   const inputs = new Set([column]);
   let code = "";
   for (const { generated } of inputs) {

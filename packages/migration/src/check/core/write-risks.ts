@@ -2,20 +2,20 @@
 import type { CodedError } from "@skein/base";
 import { type ColumnDefinition, findColumn, quoteTable, type TableDefinition, typeFacts } from "@skein/mysql";
 import { dmErrors } from "../../errors.ts";
-import { computedColumn, dependsOnServer, losesPadding, mentions } from "./generated-risks.ts";
+import { computed, dependsOnServer, losesPadding, mentions } from "./generated-risks.ts";
 
 const plainDefault = /^\(?(?:NULL|[-+.\de]+|0x\w*|(?:_\w+ ?|[bx])?'(?:[^'\\]|''|\\.)*')\)?$|^current_timestamp(?:\(\d?\))?$/is;
 const jsonCheck = /^\(?json_valid\(`(?:[^`]|``)+`\)\)?$/i;
 
 /** For a target of another family, or TiDB. Before it has the table, `target` is the source's. */
 export function writeRisks(source: TableDefinition, target: TableDefinition): CodedError[] {
-  const differs = (expression: string, type?: ColumnDefinition["type"]) => dependsOnServer(computedColumn(expression, type), source);
+  const differs = (expression: string, type?: ColumnDefinition["type"]) => dependsOnServer(computed(expression, type), source);
   const isOtherCheck = (check?: string) => check !== undefined && !jsonCheck.test(check) && differs(check);
   // The families fill in the computed values of a row in different orders.
-  const computed = source.columns.filter(
+  const filled = source.columns.filter(
     ({ generated, defaultSql = "" }) => generated !== undefined || /^[(`]|^\w+\(|^current_/i.test(defaultSql),
   );
-  const readsComputed = (expression: string) => computed.some(({ name }) => mentions(expression, name));
+  const readsComputed = (expression: string) => filled.some(({ name }) => mentions(expression, name));
   const parts = source.columns.flatMap(({ name, type, check, defaultSql = "NULL" }) => {
     const there = findColumn(target.columns, name);
     if (there === undefined) return [];

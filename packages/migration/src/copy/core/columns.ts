@@ -144,11 +144,13 @@ function misreadsDigits(column: ColumnDefinition, target: ColumnDefinition | und
   return /^(?:integer|decimal)$/.test(familyOf(column)) && /^(?:bit|members|temporal)$/.test(familyOf(target));
 }
 
-/** An ENUM or SET with the member '' prints different values alike. */
+/** An ENUM or SET with the member '' prints different values alike, and one with 'a' and 'A' may read them alike. */
 function needsNumbers({ type }: ColumnDefinition, target: ColumnDefinition | undefined): boolean {
   if (type.name === "bit") return /^(?:integer|decimal|float|text)$/.test(familyOf(target));
+  const folded = new Set(type.members?.map((member) => member.normalize("NFD").replaceAll(/\p{M}/gu, "").toLowerCase()));
   return (
-    type.members?.includes("") === true &&
+    type.members !== undefined &&
+    (folded.has("") || folded.size < type.members.length) &&
     type.name === target?.type.name &&
     type.members.every((member, at) => member === target.type.members?.[at])
   );

@@ -2,7 +2,9 @@
  * Detects unique keys in the target that treat distinct source rows as equal, where REPLACE would silently lose one. Both the copy and
  * replication check this before writing.
  */
+
 import { type ColumnType, type DdlDialect, type IndexDefinition, mapCollation, type TableDefinition, typeFacts } from "@skein/mysql";
+import { computed, isReproducible, mentions } from "../../check/core/generated-risks.ts";
 
 type Part = IndexDefinition["parts"][number];
 
@@ -11,6 +13,20 @@ const isUnique = ({ kind }: IndexDefinition) => kind === "primary" || kind === "
 /** @param dialect of the target */
 export function hasStricterKey(source: TableDefinition, target: TableDefinition, dialect: DdlDialect): boolean {
   const [own, there] = [columnsOf(source), columnsOf(target)];
+  /** The target computes these by itself: from the columns that they read, some of which it computes too. */
+  const isComputedAlike = ({ column, expression = "" }: Part): boolean => {
+    const inputs = new Set([column === null ? computed(expression) : there.get(column.toLowerCase())]);
+    for (const input of inputs) {
+      if (input?.generated === undefined) continue;
+      if (!isReproducible(input, target.columns)) return false;
+      for (const other of target.columns) {
+        if (!mentions(input.generated.expression, other.name)) continue;
+        if (!keepsDifferences(own.get(other.name.toLowerCase())?.type ?? other.type, other.type, dialect)) return false;
+        inputs.add(other);
+      }
+    }
+    return true;
+  };
   /** Values that differ in the source's part differ in the target's. */
   const tellsApart = (from: Part, to: Part): boolean => {
     if (from.column === null || to.column === null) return from.column === to.column && plain(from) === plain(to);
@@ -24,7 +40,10 @@ export function hasStricterKey(source: TableDefinition, target: TableDefinition,
     column !== null && !own.has(column.toLowerCase()) && there.get(column.toLowerCase())?.autoIncrement === true;
   const keys = source.indexes.filter(isUnique);
   return target.indexes.filter(isUnique).some(({ parts }) => {
-    return !parts.some(isOwnNumber) && !keys.some((key) => key.parts.every((part) => parts.some((one) => tellsApart(part, one))));
+    return (
+      !parts.some(isOwnNumber) &&
+      !keys.some((key) => key.parts.every((part) => parts.some((one) => tellsApart(part, one) && isComputedAlike(one))))
+    );
   });
 }
 
