@@ -28,6 +28,15 @@ const copiedAndLogged = (sql: string): History[] => [
   { copied: "DO 0", logged: sql },
 ];
 
+async function setGlobal(server: DatabaseServer, name: string, value: string, afterwards: string): Promise<AsyncDisposable> {
+  await server.sql(`SET GLOBAL ${name} = ${value}`);
+  return {
+    async [Symbol.asyncDispose]() {
+      await server.sql(`SET GLOBAL ${name} = ${afterwards}`);
+    },
+  };
+}
+
 async function expectAlike(source: DatabaseServer, target: DatabaseServer, history: History): Promise<void> {
   expect(await reportedDifferences(source, target, history)).toEqual([]);
 }
@@ -210,8 +219,8 @@ test("a target with implicit TIMESTAMP defaults adds none", async () => {
   const columns = "a TIMESTAMP NOT NULL, b TIMESTAMP NOT NULL, KEY (b)";
   const history = { copied: table(columns), logged: `ALTER TABLE t ADD c TIMESTAMP NOT NULL; CREATE TABLE u (${columns})` };
   for (const [source, target] of [...families(), [mysql8, mysql9] as const]) {
-    await target.sql("SET GLOBAL explicit_defaults_for_timestamp = 0");
-    await expectAlike(source, target, history).finally(() => target.sql("SET GLOBAL explicit_defaults_for_timestamp = 1"));
+    await using _setting = await setGlobal(target, "explicit_defaults_for_timestamp", "0", "1");
+    await expectAlike(source, target, history);
   }
 });
 
@@ -254,9 +263,9 @@ test("indexes and checks that depend on the session are named", async () => {
 });
 
 test("the target's time zone makes no TIMESTAMP default differ", async () => {
-  await mysql9.sql("SET GLOBAL time_zone = '+09:00'");
+  await using _setting = await setGlobal(mysql9, "time_zone", "'+09:00'", "SYSTEM");
   const history = { copied: table("a TIMESTAMP NULL DEFAULT '2020-06-01 10:00:00'"), logged: "INSERT t (id) VALUES (1); DELETE FROM t" };
-  await expectAlike(mariadb, mysql9, history).finally(() => mysql9.sql("SET GLOBAL time_zone = SYSTEM"));
+  await expectAlike(mariadb, mysql9, history);
 });
 
 test("two foreign keys to one parent are reported if their order decides a delete", async () => {
