@@ -2,15 +2,15 @@
 import type { CodedError } from "@skein/base";
 import { type ColumnDefinition, findColumn, quoteTable, type TableDefinition, typeFacts } from "@skein/mysql";
 import { dmErrors } from "../../errors.ts";
+import { jsonCheckedColumn } from "../../target/core/shown-table.ts";
 import { computed, dependsOnServer, losesPadding, mentions } from "./generated-risks.ts";
 
 const plainDefault = /^\(?(?:NULL|[-+.\de]+|0x\w*|(?:_\w+ ?|[bx])?'(?:[^'\\]|''|\\.)*')\)?$|^current_timestamp(?:\(\d?\))?$/is;
-const jsonCheck = /^\(?json_valid\(`(?:[^`]|``)+`\)\)?$/i;
 
 /** For a target of another family, or TiDB. Before it has the table, `target` is the source's. */
 export function writeRisks(source: TableDefinition, target: TableDefinition): CodedError[] {
   const differs = (expression: string, type?: ColumnDefinition["type"]) => dependsOnServer(computed(expression, type), source);
-  const isOtherCheck = (check?: string) => check !== undefined && !jsonCheck.test(check) && differs(check);
+  const isOtherCheck = (check?: string) => check !== undefined && jsonCheckedColumn(check) === undefined && differs(check);
   // The families fill in the computed values of a row in different orders.
   const filled = source.columns.filter(
     ({ generated, defaultSql = "" }) => generated !== undefined || /^[(`]|^\w+\(|^current_/i.test(defaultSql),

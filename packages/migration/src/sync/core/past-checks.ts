@@ -3,6 +3,7 @@
  * target keeps both kinds with the table and numbers them, the columns' first. These functions tell them apart again.
  */
 import { type ColumnDefinition, isSameCondition, quoteIdentifier, type TableDefinition } from "@skein/mysql";
+import { jsonCheckedColumn } from "../../target/core/shown-table.ts";
 import type { ColumnHistory } from "./past-layout.ts";
 
 type Check = TableDefinition["checks"][number];
@@ -12,8 +13,11 @@ const byNumber = new Intl.Collator("en", { numeric: true }).compare;
 
 /** Those that stand for the type JSON. */
 export function withJsonChecks(target: TableDefinition): TableDefinition {
-  const candidates = numberedChecks(target).filter(({ expression }) => /json_valid/i.test(expression));
-  return withColumnChecks(target, candidates, ({ name }, check) => isSameCondition(check, `json_valid(${quoteIdentifier(name)})`));
+  return withColumnChecks(
+    target,
+    numberedChecks(target),
+    ({ name }, check) => jsonCheckedColumn(check)?.toLowerCase() === name.toLowerCase(),
+  );
 }
 
 /** `present` is the source's table, with the names that its columns had before the history. */

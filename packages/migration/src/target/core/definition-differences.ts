@@ -23,6 +23,7 @@ import {
   unquote,
 } from "@skein/mysql";
 import type { Route } from "../../filter/core/router.ts";
+import { jsonCheckedColumn } from "./shown-table.ts";
 
 export interface Families {
   readonly source: ServerFlavor;
@@ -187,7 +188,7 @@ function checksOf({ checks, columns }: TableDefinition, { target, standIns }: Si
     ...columns.flatMap(({ check }) => check ?? []),
   ];
   return all.filter((check) => {
-    const name = /^\(?json_valid\(`((?:[^`]|``)+)`\)\)?$/i.exec(check)?.[1]?.replaceAll("``", "`");
+    const name = jsonCheckedColumn(check);
     return name === undefined || (target !== "tidb" && findColumn(standIns, name) === undefined);
   });
 }

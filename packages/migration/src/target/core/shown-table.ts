@@ -43,3 +43,8 @@ function bytesIn(literal: ByteString): Buffer {
 export function tableText({ columns, rows }: Pick<ResultSet, "columns" | "rows">): string | null {
   return columns[0]?.name === "View" ? null : (rows[0]?.[1] ?? null);
 }
+
+/** The column of a printed check that does nothing but stand for the type JSON. */
+export function jsonCheckedColumn(check: string): string | undefined {
+  return /^\(?json_valid\(`((?:[^`]|``)+)`\)\)?$/i.exec(check)?.[1]?.replaceAll("``", "`");
+}
