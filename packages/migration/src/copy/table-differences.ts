@@ -15,8 +15,10 @@ export async function tableDifferences(
 ): Promise<CodedError[]> {
   const warnings: CodedError[] = [];
   for (const { definition, route } of tables) {
-    const found = definition && (await readTargetTable(target, route, signal));
-    if (definition === null || found === null) continue;
+    // Servers print the engine. A dump's definition without one leaves that and other defaults to the target.
+    if (definition?.engine === undefined) continue;
+    const found = await readTargetTable(target, route, signal);
+    if (found === null) continue;
     const there = withoutExtracted(found.definition, route);
     const differences = definitionDifferences(definition, there, { source: flavor, target: dialectOf(target) });
     const start = there.columns.find((column) => isRowStart(column) && column.type.name === "bigint");
