@@ -102,9 +102,10 @@ export { canonicalCharset, canonicalCollation, type DdlDialect, mapCharset, mapC
 export { canonicalDefault, unquote } from "./ddl/core/default-value.ts";
 export { ddlErrors, isStructureError } from "./ddl/core/errors.ts";
 export { ddlEventTypes } from "./ddl/core/event-types.ts";
-export { asCondition, readsBytes } from "./ddl/core/family-functions.ts";
+export { readsBytes } from "./ddl/core/family-functions.ts";
 export { createLexer, type ServerFlavor, type Token as SqlToken, tokenize } from "./ddl/core/lexer.ts";
 export { unhashedPart, withShortParts } from "./ddl/core/long-keys.ts";
+export { mysqlCheckFitter } from "./ddl/core/mysql-checks.ts";
 export {
   type NameInText,
   outlineStatement,
@@ -115,7 +116,8 @@ export {
 } from "./ddl/core/outline.ts";
 export { type ParseOptions, parseStatement, parseStatements } from "./ddl/core/parser.ts";
 export { isReservedLater } from "./ddl/core/portable-names.ts";
-export { needsExpression, type PrintOptions, printStatement } from "./ddl/core/printer.ts";
+export { needsExpression } from "./ddl/core/print-expression.ts";
+export { type PrintOptions, printStatement } from "./ddl/core/printer.ts";
 export {
   createSchemaTracker,
   type ParseCreateTableOptions,
@@ -126,7 +128,6 @@ export {
   type TrackerOptions,
   type TrackerSnapshot,
 } from "./ddl/core/schema-tracker.ts";
-export { shortCheckNamer } from "./ddl/core/short-check-names.ts";
 export {
   mapTables,
   type QualifiedName,

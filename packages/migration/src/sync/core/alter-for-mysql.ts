@@ -2,12 +2,11 @@
 
 import {
   type AlterTable,
-  asCondition,
   definitionToStatement,
   findColumn,
+  mysqlCheckFitter,
   needsExpression,
   quoteIdentifier,
-  shortCheckNamer,
   type TableDefinition,
   unhashedPart,
   withShortParts,
@@ -23,11 +22,8 @@ export function alterForMysql(statement: AlterTable, table: AlteredTable): Alter
     ...checkChanges(change, table),
     ...withShortKey(withWholeColumn(withNullDefault(change, table.after), table.target), table.after),
   ]);
-  const named = shortCheckNamer(table.target);
-  const withCondition = (change: Change): Change =>
-    change.kind === "addCheck"
-      ? { ...change, check: named({ ...change.check, expression: asCondition(change.check.expression) }) }
-      : change;
+  const fitted = mysqlCheckFitter(table.target);
+  const withCondition = (change: Change): Change => (change.kind === "addCheck" ? { ...change, check: fitted(change.check) } : change);
   const all = [...changes.flatMap(withChecksApart).map(withCondition), ...refittedKeys(statement, table)];
   return withRenamedDependents({ ...statement, changes: all }, table.target);
 }

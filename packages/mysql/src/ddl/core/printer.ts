@@ -3,7 +3,7 @@
  * again. Across families each difference is mapped and noted, left out and noted, or refused (44020).
  */
 import { quoteIdentifier } from "../../core/quote.ts";
-import { type TypeName, typeFacts } from "../../core/type-facts.ts";
+import { typeFacts } from "../../core/type-facts.ts";
 import type {
   AlterChange,
   AlterTable,
@@ -21,11 +21,10 @@ import type {
   TypeSpec,
 } from "./ast.ts";
 import { type DdlDialect, mapCharset, mapCollation } from "./collations.ts";
-import { unquote } from "./default-value.ts";
 import { ddlErrors } from "./errors.ts";
-import { missingFunction, withMariadbCalls } from "./family-functions.ts";
 import { stringSql } from "./lexer.ts";
 import { withPortableNames } from "./portable-names.ts";
+import { defaultSql, expressionSql, fittedNow, plainDefault } from "./print-expression.ts";
 import { inWrittenOrder } from "./written-order.ts";
 
 export interface PrintOptions {
@@ -51,33 +50,6 @@ function tableSql(table: TableName): string {
 const columnList = (names: readonly string[]) => `(${names.map(quote).join(", ")})`;
 
 const isCompressed = (attribute: string): boolean => attribute.startsWith("COMPRESSED");
-
-/** Literals that need no brackets in MySQL's DEFAULT. */
-const plainDefault =
-  /^(?:NULL|TRUE|FALSE|[-+]?[0-9.]+(?:e[-+]?[0-9]+)?|N?'.*|_[a-z0-9]+\s*'.*|b'.*|0x.*|x''|CURRENT_TIMESTAMP(?:\([0-6]\))?|\(.*)$/is;
-
-/** A string with the charset and the `column ->` before it, or a quoted name. */
-const stringOrName =
-  /(?:((?:`[^`]*`)+|(?<![\p{L}\d_$])[\p{L}\d_$]+)\s*(->>?)\s*)?(?:\b_(?:utf8\w*|latin1|ascii) ?|\b(_binary ?))?('(?:[^'\\]|''|\\.)*')|`[^`]*`/gisu;
-
-/** Strings and quoted names match too, so that nothing in them does. */
-const hexWithCharset = /'(?:[^'\\]|''|\\.)*'|`[^`]*`|\b_(?!binary)(\w+) (0x\w+)/gs;
-
-const asConversion = (whole: string, charset?: string, hex?: string): string =>
-  hex === undefined ? whole : `convert(${hex} using ${charset})`;
-
-function hexSql(text: string): string {
-  return `x'${Array.from(new TextEncoder().encode(text), (byte) => byte.toString(16).padStart(2, "0")).join("")}'`;
-}
-
-/** MariaDB fits the current time to the column. The others take it only with the column's precision, or as an expression. */
-function fittedNow(sql: string, { name, decimals = 0 }: TypeSpec): string {
-  const now = /^CURRENT_TIMESTAMP(?:\((\d)\))?$/i.exec(sql);
-  if (now === null) return sql;
-  const digits = Number(now[1] ?? 0);
-  if ((name !== "datetime" && name !== "timestamp") || (digits > 0 && digits < decimals)) return `(${sql})`;
-  return decimals === 0 ? "CURRENT_TIMESTAMP" : `CURRENT_TIMESTAMP(${decimals})`;
-}
 
 const mysqlEngines = /^(?:innodb|myisam|memory|heap|csv|archive|blackhole|merge|mrg_myisam|federated|ndb|ndbcluster)$/i;
 const mariadbEngines = /^(?:ndb|ndbcluster)$/i;
@@ -313,40 +285,6 @@ class Printer {
     return text;
   }
 
-  /**
-   * MySQL prints a charset before every string. MariaDB corrupts the escapes and non-ASCII characters of such a string when it stores it,
-   * and refuses to mix two charsets. It also lacks the operators `->` and `->>`.
-   */
-  #expression(written: string): string {
-    const sql = withPortableNames(written);
-    if (this.#dialect !== "mariadb") return this.#withKnownFunctions(sql);
-    return this.#withKnownFunctions(withMariadbCalls(sql))
-      .replaceAll(hexWithCharset, asConversion)
-      .replaceAll(stringOrName, (whole, column?: string, arrow?: string, binary?: string, literal?: string) => {
-        if (literal === undefined) return whole;
-        if (arrow === undefined && binary !== undefined) return /[^ -~]|\\/.test(literal) ? hexSql(unquote(literal)) : whole;
-        if (arrow === undefined) return literal;
-        const extracted = `json_extract(${column},${literal})`;
-        return arrow === "->>" ? `json_unquote(${extracted})` : extracted;
-      });
-  }
-
-  #withKnownFunctions(sql: string): string {
-    const name = missingFunction(sql, this.#dialect);
-    return name === undefined ? sql : this.#refuse(`the function ${name.toUpperCase()}() in ${sql}`);
-  }
-
-  #default(given: string, type: TypeSpec): string {
-    if (this.#dialect === "mariadb") return given.startsWith("(") ? this.#expression(given) : given;
-    const sql = this.#expression(given);
-    if (!plainDefault.test(sql)) return `(${sql})`;
-    // MySQL 8.0 stores an empty hex string in an expression as `0x`, and then takes that for a column.
-    if (/^\(?x''\)?$/i.test(sql)) return this.#default("_binary''", type);
-    // MySQL: a literal default of a BLOB, TEXT, JSON or GEOMETRY column has to be an expression.
-    if (needsExpression(type.name) && sql !== "NULL" && !sql.startsWith("(")) return `(${sql})`;
-    return fittedNow(sql, type);
-  }
-
   column(column: ColumnSpec): string {
     const compressed = column.attributes?.find(isCompressed);
     let text = `${quote(column.name)} ${this.type(column.type, compressed === undefined ? "" : this.#attribute(compressed, column.name))}`;
@@ -357,7 +295,7 @@ class Printer {
       text += ` GENERATED ALWAYS AS ROW ${column.rowBound.toUpperCase()}`;
     }
     if (column.generated !== undefined) {
-      text += ` GENERATED ALWAYS AS (${this.#expression(column.generated.expression)}) ${column.generated.stored ? "STORED" : "VIRTUAL"}`;
+      text += ` GENERATED ALWAYS AS (${expressionSql(column.generated.expression, this.#dialect)}) ${column.generated.stored ? "STORED" : "VIRTUAL"}`;
     }
     // MariaDB refuses NULL and NOT NULL on generated columns.
     if (column.nullable !== undefined && !(this.#dialect === "mariadb" && column.generated !== undefined)) {
@@ -368,7 +306,7 @@ class Printer {
       if (this.#dialect === "tidb") this.#note(`column ${column.name} is visible: TiDB has no invisible columns`);
       else text += this.#dialect === "mysql" ? " /*!80023 INVISIBLE */" : " INVISIBLE"; // older ones have it visible
     }
-    if (column.defaultSql !== undefined) text += ` DEFAULT ${this.#default(column.defaultSql, column.type)}`;
+    if (column.defaultSql !== undefined) text += ` DEFAULT ${defaultSql(column.defaultSql, column.type, this.#dialect)}`;
     if (column.onUpdateSql !== undefined)
       text += ` ON UPDATE ${this.#dialect === "mariadb" ? column.onUpdateSql : fittedNow(column.onUpdateSql, column.type)}`;
     if (column.autoIncrement) text += " AUTO_INCREMENT";
@@ -396,7 +334,7 @@ class Printer {
       return undefined;
     }
     const name = check.name === undefined ? "" : `CONSTRAINT ${quote(check.name)} `;
-    return `${name}CHECK (${this.#expression(check.expression)})${check.enforced === false ? " NOT ENFORCED" : ""}`;
+    return `${name}CHECK (${expressionSql(check.expression, this.#dialect)})${check.enforced === false ? " NOT ENFORCED" : ""}`;
   }
 
   #references(references: ReferencesSpec): string {
@@ -501,7 +439,7 @@ class Printer {
         if (change.defaultSql === undefined) return `${head} DROP DEFAULT`;
         const needsBrackets = this.#dialect !== "mariadb" && !plainDefault.test(change.defaultSql);
         const sql = needsBrackets ? `(${change.defaultSql})` : change.defaultSql;
-        return `${head} SET DEFAULT ${sql.startsWith("(") ? this.#expression(sql) : sql}`;
+        return `${head} SET DEFAULT ${sql.startsWith("(") ? expressionSql(sql, this.#dialect) : sql}`;
       }
       case "alterColumnVisibility":
         if (this.#dialect !== "mysql") this.#refuse(`ALTER COLUMN ${change.name} SET ${change.invisible ? "INVISIBLE" : "VISIBLE"}`);
@@ -594,10 +532,4 @@ class Printer {
 
 function partitions(names: readonly string[]): string {
   return names.length === 0 ? "ALL" : names.map(quote).join(", ");
-}
-
-/** MySQL takes no literal default of a type whose values are kept outside of the row. */
-export function needsExpression(name: TypeName): boolean {
-  const { family, bytesMax } = typeFacts[name];
-  return bytesMax !== undefined || family === "json" || family === "geometry" || family === "xml";
 }

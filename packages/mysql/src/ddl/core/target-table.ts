@@ -5,10 +5,10 @@ import { columnsIn } from "./alter-table.ts";
 import type { CheckSpec, ColumnSpec, CreateTable, IndexSpec, PeriodSpec, TableOption, TypeSpec } from "./ast.ts";
 import type { DdlDialect } from "./collations.ts";
 import { ddlErrors } from "./errors.ts";
-import { asCondition, readsSequence } from "./family-functions.ts";
+import { readsSequence } from "./family-functions.ts";
 import { withShortParts } from "./long-keys.ts";
+import { mysqlCheckFitter } from "./mysql-checks.ts";
 import { type PrintOptions, printStatement } from "./printer.ts";
-import { shortCheckNamer } from "./short-check-names.ts";
 import type { Mutable } from "./table-builder.ts";
 
 export interface TargetTable {
@@ -196,14 +196,13 @@ function forTarget(statement: CreateTable, table: TableDefinition, dialect: DdlD
     return unnamed;
   });
   const { periods: _, ...rest } = statement;
-  const withName = shortCheckNamer(table);
-  const named = (check: CheckSpec) => withName({ ...check, expression: asCondition(check.expression) });
+  const fitted = mysqlCheckFitter(table);
   // Only MariaDB lets the check of a column read others.
   const readsOthers = ({ name, checks: own = [] }: ColumnSpec) =>
     own.some(({ expression }) => [...columnsIn(expression, table.columns, "mariadb")].some((other) => other !== name.toLowerCase()));
   return {
     ...rest,
-    checks: [...statement.columns.filter(readsOthers).flatMap((column) => column.checks ?? []), ...checks].map(named),
+    checks: [...statement.columns.filter(readsOthers).flatMap((column) => column.checks ?? []), ...checks].map(fitted),
     indexes: indexes.flatMap((index) => {
       const parts = index.parts.filter((part) => part.column === null || !bounds.has(part.column.toLowerCase()));
       return parts.length === 0 ? [] : [{ ...index, parts }];
@@ -212,7 +211,7 @@ function forTarget(statement: CreateTable, table: TableDefinition, dialect: DdlD
       .filter((column) => column.rowBound === undefined)
       .map((column) =>
         withoutDisplayWidth(
-          column.checks === undefined ? column : { ...column, checks: readsOthers(column) ? [] : column.checks.map(named) },
+          column.checks === undefined ? column : { ...column, checks: readsOthers(column) ? [] : column.checks.map(fitted) },
         ),
       ),
   };
