@@ -9,7 +9,7 @@ import {
   type TableDefinition,
   type TrackedChange,
 } from "@skein/mysql";
-import { mentions } from "../check/core/generated-risks.ts";
+import { mentions } from "../check/core/dependencies.ts";
 import { cascadeRisks, columnRisks } from "../check/core/value-risks.ts";
 import { logsCascades } from "../copy/source.ts";
 import { dmErrors } from "../errors.ts";

@@ -11,7 +11,9 @@ import {
 } from "@skein/mysql";
 import { dmErrors } from "../../errors.ts";
 import { isCascading } from "../../sync/core/foreign-key-roles.ts";
-import { generatedRisks, losesPadding, mentions, sessionRisks } from "./generated-risks.ts";
+import { losesPadding, mentions } from "./dependencies.ts";
+import { generatedRisks } from "./generated-risks.ts";
+import { sessionRisks } from "./session-risks.ts";
 import { writeRisks } from "./write-risks.ts";
 
 /** `existing` is null if the target has no such table yet. */

@@ -3,7 +3,7 @@ import type { CodedError } from "@skein/base";
 import { type ColumnDefinition, findColumn, quoteTable, type TableDefinition, typeFacts } from "@skein/mysql";
 import { dmErrors } from "../../errors.ts";
 import { jsonCheckedColumn } from "../../target/core/shown-table.ts";
-import { computed, dependsOnServer, losesPadding, mentions } from "./generated-risks.ts";
+import { computed, dependsOnServer, losesPadding, mentions } from "./dependencies.ts";
 
 const plainDefault = /^\(?(?:NULL|[-+.\de]+|0x\w*|(?:_\w+ ?|[bx])?'(?:[^'\\]|''|\\.)*')\)?$|^current_timestamp(?:\(\d?\))?$/is;
 

@@ -9,7 +9,7 @@ import {
   type TableDefinition,
   typeFacts,
 } from "@skein/mysql";
-import { dependsOnFamily } from "../../check/core/generated-risks.ts";
+import { dependsOnFamily } from "../../check/core/dependencies.ts";
 import { nameLiteral, textLiteral } from "../../target/core/meta-tables.ts";
 
 export interface ValueDifference {

@@ -32,6 +32,8 @@ test.each([
   ["utf8mb3_uca1400_as_ci", "mysql", true],
   ["utf8mb4_uca1400_ai_ci", "mariadb", false],
   ["utf8mb4_swedish_ci", "tidb", true],
+  ["utf8mb4_croatian_ci", "mysql", true],
+  ["latin2_croatian_ci", "mysql", false],
   ["cp932_bin", "tidb", true],
   ["latin1_german1_ci", "tidb", false],
   ["utf8mb3_general_ci", "tidb", false],

@@ -4,7 +4,7 @@
  */
 
 import { type ColumnType, type DdlDialect, type IndexDefinition, mapCollation, type TableDefinition, typeFacts } from "@skein/mysql";
-import { computed, isReproducible, mentions } from "../../check/core/generated-risks.ts";
+import { computed, inputsOf, isReproducible } from "../../check/core/dependencies.ts";
 
 type Part = IndexDefinition["parts"][number];
 
@@ -15,17 +15,13 @@ export function hasStricterKey(source: TableDefinition, target: TableDefinition,
   const [own, there] = [columnsOf(source), columnsOf(target)];
   /** The target computes these by itself: from the columns that they read, some of which it computes too. */
   const isComputedAlike = ({ column, expression = "" }: Part): boolean => {
-    const inputs = new Set([column === null ? computed(expression) : there.get(column.toLowerCase())]);
-    for (const input of inputs) {
-      if (input?.generated === undefined) continue;
-      if (!isReproducible(input, target.columns)) return false;
-      for (const other of target.columns) {
-        if (!mentions(input.generated.expression, other.name)) continue;
-        if (!keepsDifferences(own.get(other.name.toLowerCase())?.type ?? other.type, other.type, dialect)) return false;
-        inputs.add(other);
-      }
-    }
-    return true;
+    const value = column === null ? computed(expression) : there.get(column.toLowerCase());
+    if (value === undefined) return true;
+    const inputs = inputsOf(value, target.columns);
+    return (
+      [value, ...inputs].every((each) => each.generated === undefined || isReproducible(each, target.columns)) &&
+      inputs.every(({ name, type }) => keepsDifferences(own.get(name.toLowerCase())?.type ?? type, type, dialect))
+    );
   };
   /** Values that differ in the source's part differ in the target's. */
   const tellsApart = (from: Part, to: Part): boolean => {
@@ -70,7 +66,8 @@ function keepsDifferences(own: ColumnType, there: ColumnType, dialect: DdlDialec
   if (to === null || !/^(?:text|bytes|fixedBytes)$/.test(typeFacts[own.name].family)) return true;
   const from = collationOf(own) ?? "binary";
   // MariaDB's 0900 collations are other names for its own, which follow a later Unicode than MySQL's.
-  if (from === to) return !(dialect === "mariadb" && /_0900_a/.test(to));
+  // Each family also has its own rules for Croatian in Unicode.
+  if (from === to) return !(dialect === "mariadb" && /_0900_a/.test(to)) && !/^u\w+_croatian_ci$/.test(to);
   // 'a' and 'a ' are one value where texts are padded.
   if (isPadded(to) && !isPadded(from)) return false;
   // Even the nearest collation of another family treats some texts as equal that the source's does not.
