@@ -2,6 +2,7 @@
 import { TaskGroup } from "@skein/base";
 import { type ByteString, MysqlServerError, parseTextRow } from "@skein/mysql";
 import { turnOf } from "../sync/turn.ts";
+import { isStructureChange } from "./catalog.ts";
 import type { ComparedTable, Side } from "./core/compared-table.ts";
 import { allOf, type Condition, hasKey, inRange, nextBoundSql, someKeysSql } from "./core/conditions.ts";
 import { type Difference, keyFrom, normalized, parseRow, type RowKey, rowKey, sizeOf, type TextRow, targetSide } from "./core/rows.ts";
@@ -30,7 +31,7 @@ export interface ScanOptions {
 
 const usualLimits: CompareLimits = { rangeRowsMax: 20_000, heldBytesMax: 16 * 1024 * 1024 };
 const firstRangeRows = 500;
-export const sampleRows = 20_000;
+const sampleRows = 20_000;
 /** Rows cost more one by one than in ranges. */
 const sampleKeys = 2000;
 const sampleKeysPerLookup = 500;
@@ -184,4 +185,18 @@ export class RowComparer {
 
 function imageOf(table: ComparedTable, row: TextRow): string {
   return JSON.stringify(row.map((value, at) => normalized(table, at, value)));
+}
+
+/** Whether comparing all its rows costs no more than a sample. */
+export async function isSmall(servers: Servers, { sources, target }: ComparedTable, signal: AbortSignal): Promise<boolean> {
+  for (const { server, sql } of [target, ...sources]) {
+    try {
+      if ((await servers.at(server).pool.query(`SELECT 1 FROM ${sql} LIMIT 1 OFFSET ${sampleRows}`, signal)).rows.length > 0) return false;
+    } catch (error) {
+      // The statement that took it away is still to be replicated.
+      if (isStructureChange(error)) return false;
+      throw error;
+    }
+  }
+  return true;
 }

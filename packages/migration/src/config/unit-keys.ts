@@ -108,7 +108,7 @@ export const syncerKeys = block({
   compareRows: flag(
     "compare-rows",
     true,
-    "[compare rows](validation.md#automatic-comparisons) at each start, from time to time, and after schema changes",
+    "[compare rows](validation.md#automatic-comparisons) at each start, from time to time, after schema changes, and when a `full` task ends",
   ),
   enableAnsiQuotes: idle("enable-ansi-quotes", false),
 });

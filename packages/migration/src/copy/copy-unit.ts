@@ -29,7 +29,7 @@ import { type CopyTableRow, createCopyStore, createCopyTables } from "./copy-sto
 import { argumentsOf, askedTables, type Consistency } from "./core/extra-args.ts";
 import { etaSeconds, openTotal, RateMeter } from "./core/rate.ts";
 import { nextWork } from "./core/table-state.ts";
-import { momentWarnings, readStorage } from "./one-moment.ts";
+import { momentWarnings, readStorage, type Storage } from "./one-moment.ts";
 import { createAdmission, readLandmark } from "./other-server.ts";
 import { PreparedStatements } from "./prepared-writer.ts";
 import { registerTables } from "./register-tables.ts";
@@ -37,8 +37,9 @@ import { followRenamedParents } from "./renamed-parents.ts";
 import { parkReplacedTables } from "./replaced-tables.ts";
 import { readRowCondition } from "./row-condition.ts";
 import { replacesDuplicates } from "./row-writer.ts";
+import { sampleWarnings } from "./sampled-rows.ts";
 import { openSnapshots, planSnapshots, type SnapshotPlan } from "./snapshot-tables.ts";
-import { isUnlogged, lowWatermark } from "./source.ts";
+import { isUnlogged, lowWatermark, type SourceTable } from "./source.ts";
 import { type Admission, SourceLink, type SourceReader, sourceWork } from "./source-link.ts";
 import { linkForeignKeys } from "./structures.ts";
 import { tableDifferences } from "./table-differences.ts";
@@ -262,12 +263,8 @@ class CopyUnit implements Unit {
           if (config.mode !== "full") await followRenamedParents(run, table, await control.get(), signal);
           await linkForeignKeys(target, definition, table.route, signal);
         }
-        const last = await control.get();
-        const ofMoment = storage === null ? [] : await sourceWork(() => momentWarnings(run, storage, present, last, signal), signal);
-        const compared = config.mode === "full" ? this.#tables.map(({ row, route }) => ({ definition: row.definition, route })) : [];
-        const log = this.#world.log.with({ component: "copy", task: config.name, source: config.sourceId });
-        const differences = await tableDifferences({ ...run, log }, compared, signal);
-        this.#warnings = [...ofMoment, ...differences, ...(await listWarnings(target, config, signal)).map(({ warning }) => warning)];
+        const found = storage === null ? [] : await fullTaskWarnings(run, storage, present, await control.get(), signal);
+        this.#warnings = [...found, ...(await listWarnings(target, config, signal)).map(({ warning }) => warning)];
         return await saveWhole(run, this.#begin ?? end, end, this.#landmark);
       }
       if (round === roundsMax) {
@@ -439,4 +436,21 @@ function totalOf(table: CopyTable, what: "rows" | "bytes"): number {
 async function takesLocalFiles(target: Target, signal: AbortSignal): Promise<boolean> {
   const { rows } = await target.query("SELECT @@global.local_infile", signal);
   return rows[0]?.[0] === "1";
+}
+
+/** What replication would put right or report, if the task had any. */
+async function fullTaskWarnings(
+  run: CopyRun,
+  storage: Storage,
+  present: readonly SourceTable[],
+  source: Connection,
+  signal: AbortSignal,
+): Promise<CodedError[]> {
+  const log = run.world.log.with({ component: "copy", task: run.config.name, source: run.config.sourceId });
+  const copied = run.tables.map(({ row, route }) => ({ definition: row.definition, route }));
+  return [
+    ...(await sourceWork(() => momentWarnings(run, storage, present, source, signal), signal)),
+    ...(await tableDifferences({ ...run, log }, copied, signal)),
+    ...(await sourceWork(() => sampleWarnings(run, source, signal), signal)),
+  ];
 }

@@ -1,4 +1,4 @@
-import { mkdtemp, readdir, readFile, rename, rm, writeFile } from "node:fs/promises";
+import { mkdtemp, mkdtempDisposable, readdir, readFile, rename, rm, writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import { openConnection } from "@skein/mysql";
 import { type DatabaseServer, startMariadb, startMysql } from "@skein/servers";
@@ -205,6 +205,39 @@ describe.each([
     expect(await target.sql("SELECT warning FROM dm_meta.t_row_warning")).toEqual([{ warning: expect.stringContaining("`d`.`f`") }]);
   });
 
+  const loadForeignTable = async (columns: string, inserts: string) => {
+    await dumpAnew();
+    const files = {
+      metadata: "Started dump at: 2026-01-01 00:00:00\n",
+      "d.f-schema.sql": `CREATE TABLE f (\n  ${columns}\n);`,
+      "d.f.sql": inserts,
+    };
+    for (const [name, text] of Object.entries(files)) await writeFile(join(folder, "dump", name), text, "latin1");
+    return await loadAll();
+  };
+
+  test.each([
+    ["id INT, b DATETIME DEFAULT NOW(), g INT AS (id + 1)", "INSERT INTO f (ID, b) VALUES (1, NULL); INSERT INTO f (ID) VALUES (2);"],
+    ["id INT, b INT INVISIBLE", "INSERT INTO f VALUES (1);"],
+  ])("of another tool raise a warning if they leave out a column of (%s)", async (columns, inserts) => {
+    const warnings = [{ code: 34034, detail: expect.stringContaining("has no values for `b` of `d`.`f`") }];
+    expect(await loadForeignTable(columns, inserts)).toMatchObject({ load: { warnings } });
+  });
+
+  test("of another tool keep the bytes of a default", async () => {
+    await loadForeignTable("`a` varbinary(9) DEFAULT '\xff\\0'", "INSERT INTO f VALUES (DEFAULT);");
+    expect(await target.sql("SELECT HEX(a) a FROM d.f")).toEqual([{ a: "FF00" }]);
+  });
+
+  test("are loaded into a server whose default row format allows only short keys", async () => {
+    await dumpAnew();
+    await target.sql("SET GLOBAL innodb_default_row_format = compact");
+    await using restore = new AsyncDisposableStack();
+    restore.defer(async () => void (await target.sql("SET GLOBAL innodb_default_row_format = dynamic")));
+    await loadAll();
+    expect(await rowsOf(target, "d.keyless")).toHaveLength(3);
+  });
+
   test("of mydumper reach their own tables whatever the names are, and those in doubt raise a warning", async () => {
     await dumpAnew();
     const tables = { a: "a", "a.bak": "a.bak", "a.2024": "a.2024", "a%20b": "a%20b", mydumper_0: "é/", renamed: "old" };
@@ -336,4 +369,15 @@ test("a dump loads sequences before their tables, and the rows of a MERGE table 
     expect(await target.sql(`SELECT * FROM d.${table}`), table).toEqual(await source.sql(`SELECT * FROM d.${table}`));
   }
   await rm(folder, { recursive: true });
+});
+
+test("another tool's dump has MySQL's JSON as text, which raises a warning", async () => {
+  await using folder = await mkdtempDisposable("/tmp/skein-dump-");
+  await using server = await startMysql(world, { settings });
+  await writeFile(join(folder.path, "metadata"), "Started dump at: 2026-01-01 00:00:00\n");
+  await writeFile(join(folder.path, "d.t-schema.sql"), "CREATE TABLE t (j JSON);");
+  const config = subtask(server, server);
+  await using load = createLoadUnit(world, { ...config, loader: { ...config.loader, dir: folder.path }, mode: "load" }, { worker: "w" });
+  await load.run(never);
+  expect(load.status()).toMatchObject({ load: { warnings: [{ code: 26105, detail: expect.stringContaining("`d`.`t`.`j`") }] } });
 });

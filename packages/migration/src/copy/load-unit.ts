@@ -4,38 +4,29 @@
  */
 
 import { type CodedError, TaskGroup, type World } from "@skein/base";
-import {
-  formatPosition,
-  type Position,
-  parseCreateTable,
-  quoteByteString,
-  quoteIdentifier,
-  quoteTable,
-  type TableDefinition,
-} from "@skein/mysql";
+import { formatPosition, type Position, quoteByteString, quoteIdentifier, quoteTable, type TableDefinition } from "@skein/mysql";
+import { jsonRisks } from "../check/core/value-risks.ts";
 import { isUrl } from "../config/object-url.ts";
 import type { SubtaskConfig } from "../config/subtask-config.ts";
 import { endpointOf } from "../endpoint.ts";
 import { dmErrors } from "../errors.ts";
-import { createRouter, type Route } from "../filter/core/router.ts";
-import { createTableFilter } from "../filter/core/table-filter.ts";
 import { protectsShards, type TaskSubtasks } from "../shard/key-collisions.ts";
 import { hasLongTimestamps } from "../sync/server-defaults.ts";
-import { bytesOf, metaTable, textLiteral, textOf } from "../target/core/meta-tables.ts";
+import { bytesOf, metaTable, textLiteral } from "../target/core/meta-tables.ts";
 import { strictMode } from "../target/core/strictness.ts";
 import { listWarnings, type StoredWarning, storeWarning } from "../target/row-warning-store.ts";
 import { openTarget, type Target } from "../target/target.ts";
 import type { Pace, Unit, UnitStatus } from "../unit.ts";
 import { claimPlans } from "./copy-plans.ts";
 import { createCopyStore, createCopyTables, saveAll } from "./copy-store.ts";
-import { floatDefaultsIn } from "./core/create-text.ts";
 import { type DumpMetadata, isOwnDump, parseMetadata } from "./core/dump-files.ts";
 import { inexactValues } from "./core/inexact-values.ts";
+import { insertDoubts, listedColumns } from "./core/insert-doubts.ts";
 import { etaSeconds, RateMeter } from "./core/rate.ts";
-import { ignoresSnapshots, orderOfKinds, tableKind } from "./core/row-rules.ts";
-import { rewriteInsert, SqlSplitter, subjectOf } from "./core/split-sql.ts";
-import { type DumpContents, readDumpContents, statementBytesMax } from "./dump-contents.ts";
-import { type DumpFolder, isOwnerFile, ownerFile, readWhole } from "./dump-folder.ts";
+import { ignoresSnapshots, tableKind } from "./core/row-rules.ts";
+import { rewriteInsert, SqlSplitter } from "./core/split-sql.ts";
+import { readDumpContents, statementBytesMax } from "./dump-contents.ts";
+import { isOwnerFile, ownerFile } from "./dump-folder.ts";
 import { emptiedTables } from "./emptied-tables.ts";
 import {
   claimOffsets,
@@ -47,24 +38,15 @@ import {
   saveOffset,
   wasLoaded,
 } from "./loaded-dump.ts";
+import { type LoadedTable, prepareLoadedTables } from "./loaded-tables.ts";
 import { commitRows } from "./merged-rows.ts";
 import { openDumpFolder } from "./open-dump-folder.ts";
-import { insertRefusal, listedColumns } from "./refuse-values.ts";
+import { insertRefusal } from "./refuse-values.ts";
 import { insertTail, insertVerb } from "./row-writer.ts";
-import { nextNumberOf, type SourceSchema } from "./source.ts";
-import {
-  createSchema,
-  explainDuplicate,
-  finishTargetTable,
-  linkForeignKeys,
-  prepareTargetTable,
-  type TargetTablePlace,
-  targetName,
-} from "./structures.ts";
+import { explainDuplicate, finishTargetTable, linkForeignKeys, targetName } from "./structures.ts";
 import { tableDifferences } from "./table-differences.ts";
 
 const transactionBytes = 8 * 1024 * 1024;
-const schemaBytesMax = 64 * 1024 * 1024;
 /** More connections do not help: a few saturate the target. */
 const connectionsMax = 16;
 /** A time that may be beyond the target's TIMESTAMP range. Only strict mode reports that. */
@@ -76,17 +58,6 @@ interface DataFile {
   readonly table: string;
   readonly sizeBytes: number;
   doneBytes: number;
-}
-
-interface LoadedTable {
-  readonly schema: string;
-  readonly table: string;
-  readonly route: Route;
-  readonly definition: TableDefinition;
-  readonly place: TargetTablePlace;
-  readonly nextNumber: bigint;
-  /** In its CREATE TABLE, as a ByteString. It differs from `table` if the files were renamed. */
-  readonly writtenName: string | null;
 }
 
 interface LoadOptions {
@@ -248,7 +219,8 @@ class LoadUnit implements Unit {
     const done = await claimOffsets(target, checkpoint, dump, signal);
 
     const { files, strays } = await readDumpContents(folder, [...sizes.keys()]);
-    const tables = await this.#structures(folder, files, target, flavor, signal);
+    const warnOfFile = (file: string, reason: string) => this.#warnOfFile(target, file, file, reason, signal);
+    const tables = await prepareLoadedTables({ config, folder, files, target, flavor, log: this.#log, warnOfFile }, signal);
     const begun = [...done].flatMap(([name, offset]) => (offset > 0 ? (files.get(name) ?? []) : []));
     const filled = new Set(begun.flatMap((file) => (file.kind === "data" ? `${file.schema}\0${file.table}` : [])));
     const planned = [...tables].map(([key, table]) => ({ ...table, hasRows: filled.has(key) }));
@@ -327,12 +299,13 @@ class LoadUnit implements Unit {
   }
 
   async #warnOfInexactValues(target: Target, tables: readonly LoadedTable[], isOwn: boolean, signal: AbortSignal): Promise<void> {
-    for (const { schema, table, definition } of tables) {
+    for (const { schema, table, definition, place } of tables) {
       const name = quoteTable(schema, table);
-      for (const { key, reason } of inexactValues(definition, isOwn)) {
-        const error = dmErrors.rowsInDoubt([name, reason]);
-        await storeWarning({ world: this.#world, target, config: this.#config }, `${name} ${key}`, error, signal);
-      }
+      const warn = (key: string, error: CodedError) =>
+        storeWarning({ world: this.#world, target, config: this.#config }, `${name} ${key}`, error, signal);
+      for (const { key, reason } of inexactValues(definition, isOwn)) await warn(key, dmErrors.rowsInDoubt([name, reason]));
+      if (isOwn || this.#flavor !== "mysql") continue;
+      for (const [at, risk] of jsonRisks(definition, place.definition).entries()) await warn(`json ${at}`, risk);
     }
   }
 
@@ -346,65 +319,6 @@ class LoadUnit implements Unit {
     }
     if (metadata === null && this.#config.mode !== "load") throw dmErrors.dumpLocationMissing([`${dump.folder.path}/metadata`]);
     return metadata;
-  }
-
-  async #structures(
-    folder: DumpFolder,
-    files: DumpContents["files"],
-    target: Target,
-    flavor: "mysql" | "mariadb",
-    signal: AbortSignal,
-  ): Promise<Map<string, LoadedTable>> {
-    const config = this.#config;
-    const router = createRouter(config.routes, { caseSensitive: config.caseSensitive, sourceId: config.sourceId });
-    const filter = createTableFilter(config.blockAllowList, { caseSensitive: config.caseSensitive });
-    const definitions = [...files.values()].flatMap((file) => (file.kind === "table" ? [file] : []));
-    const filled = new Set(definitions.map(({ schema }) => schema));
-    const defined = new Set(definitions.map(({ schema, table }) => `${schema}\0${table}`));
-    const defaults = new Map<string, SourceSchema>();
-    for (const [name, file] of files) {
-      if (file.kind !== "schema") continue;
-      const text = Buffer.from(await readWhole(folder, name, schemaBytesMax)).toString("utf8");
-      const charset = /CHARACTER SET\s*=?\s*(\w+)/i.exec(text)?.[1];
-      const collation = /COLLATE\s*=?\s*(\w+)/i.exec(text)?.[1];
-      if (charset !== undefined && collation !== undefined) defaults.set(file.schema, { charset, collation, create: "" });
-      // A schema with tables is created along with them, wherever they are routed.
-      if (!filled.has(file.schema) && filter.schemaAllowed(file.schema))
-        await createSchema(target, router.routeSchema(file.schema), defaults.get(file.schema) ?? null, flavor, signal);
-    }
-    const found: { readonly schema: string; readonly table: string; readonly create: string; readonly definition: TableDefinition }[] = [];
-    for (const [name, file] of files) {
-      if ((file.kind !== "table" && file.kind !== "data") || !filter.tableAllowed(file.schema, file.table)) continue;
-      if (file.kind === "data") {
-        if (defined.has(`${file.schema}\0${file.table}`)) continue;
-        throw dmErrors.loadRun([], new Error(`${name} has no -schema.sql file; dump the table again with its definition`));
-      }
-      const bytes = await readWhole(folder, name, schemaBytesMax);
-      const statements = statementsOf(bytes);
-      const create = statements.find((statement) => /^CREATE\s+TABLE/i.test(statement));
-      if (create === undefined) throw dmErrors.loadRun([], new Error(`no CREATE TABLE is in ${name}`));
-      if (statements.some((other) => other !== create && /^(?:CREATE\s+TABLE|INSERT|REPLACE)\b/i.test(other)))
-        await this.#warnOfFile(target, name, name, "has rows or further tables, which were not loaded", signal);
-      const { schema, table } = file;
-      // MariaDB treats a reference system as a label. MySQL would enforce it and refuse rows.
-      const text = target.flavor === "mariadb" ? textOf(create) : textOf(create).replaceAll(/ \/\*M! REF_SYSTEM_ID=\d+ \*\//g, "");
-      found.push({ schema, table, create: text, definition: parseCreateTable(text, { schema, flavor }) });
-    }
-    if (config.mode === "load" && found.length === 0 && definitions.length > 0)
-      throw dmErrors.loadRun([], new Error(`the task's block-allow-list has none of the tables in ${folder.path}`));
-    const order = ({ definition }: { readonly definition: TableDefinition }) => orderOfKinds[tableKind(definition)];
-    const tables = new Map<string, LoadedTable>();
-    for (const source of found.toSorted((a, b) => order(a) - order(b))) {
-      const { schema, table, definition } = source;
-      if (tableKind(definition) === "sequence" && target.flavor !== "mariadb") continue; // other families have none
-      const route = router.route(schema, table);
-      await createSchema(target, route.schema, defaults.get(schema) ?? null, flavor, signal);
-      const floatDefaults = async () => floatDefaultsIn(source.create);
-      const place = await prepareTargetTable(target, source, route, signal, { flavor, router, log: this.#log, floatDefaults });
-      const writtenName = subjectOf(bytesOf(source.create));
-      tables.set(`${schema}\0${table}`, { schema, table, route, definition, place, writtenName, nextNumber: nextNumberOf(source.create) });
-    }
-    return tables;
   }
 
   async #loadFile(
@@ -434,7 +348,7 @@ class LoadUnit implements Unit {
       table.place.definition.columns.some(({ type }) => type.name === "timestamp");
     const refuse = insertRefusal({ flavor: this.#flavor, target }, table.definition, table.place.definition);
     const tail = insertTail(this.#config, table.place, false);
-    const knownNames = new Set([bytesOf(table.table), table.writtenName]);
+    const doubtsOf = insertDoubts(table, table.place.definition);
     let statements: string[] = [];
     let size = 0;
     const commit = async (offset: number) => {
@@ -469,13 +383,7 @@ class LoadUnit implements Unit {
           if (isHarmless(text)) continue;
           throw dmErrors.loadRun([], new Error(`${file.name}: a statement before offset ${begin + endOffset} is not a supported INSERT`));
         }
-        const subject = subjectOf(text) ?? "";
-        if (!knownNames.has(subject)) {
-          knownNames.add(subject);
-          const own = quoteTable(table.schema, table.table);
-          const reason = `has rows of ${quoteIdentifier(textOf(subject))}, which were loaded as rows of ${own}`;
-          await this.#warnOfFile(target, own, file.name, reason, signal);
-        }
+        for (const { key, reason } of doubtsOf(text)) await this.#warnOfFile(target, key, file.name, reason, signal);
         refuse?.(text);
         await this.#pace?.(signal);
         statements.push(sql + tail);
@@ -519,11 +427,6 @@ class LoadUnit implements Unit {
     ];
     await saveAll(target, statements);
   }
-}
-
-function statementsOf(bytes: Uint8Array): string[] {
-  const splitter = new SqlSplitter({ statementBytesMax });
-  return [...splitter.feed(bytes), ...splitter.end()].map(({ statement }) => statement.toString("latin1").trim());
 }
 
 /** The dump tool's session settings are ignored; the loader uses its own. */

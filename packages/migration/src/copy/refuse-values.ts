@@ -4,6 +4,7 @@ import { dmErrors } from "../errors.ts";
 import { textOf } from "../target/core/meta-tables.ts";
 import { changesValue, hasHiddenDigits, replacesNull, valuesNotHeld } from "../target/core/strictness.ts";
 import type { CopyRun, CopyTable } from "./copy-run.ts";
+import { listedColumns } from "./core/insert-doubts.ts";
 import { insertedColumns, insertedRows } from "./core/split-sql.ts";
 import type { TargetTablePlace } from "./structures.ts";
 
@@ -36,9 +37,6 @@ export function refusingValues(run: CopyRun, table: CopyTable, place: TargetTabl
     }
   })();
 }
-
-/** The columns of an INSERT that names none. */
-export const listedColumns = ({ columns }: TableDefinition): ColumnDefinition[] => columns.filter(({ invisible }) => invisible !== true);
 
 /** Returns a check for each INSERT of a table's dump files; null if the target holds all its values. */
 export function insertRefusal(servers: Servers, source: TableDefinition, target: TableDefinition): ((statement: string) => void) | null {

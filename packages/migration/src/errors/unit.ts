@@ -65,7 +65,7 @@ export const unitErrors = {
   jsonTypesLost: check(
     26105,
     (column: string) => `decimals, dates and binary values inside JSON column ${column} become doubles and strings in the target`,
-    "No action is needed if the documents were written as text. Otherwise please use MySQL 8.0.17 or later on both sides, or a LONGTEXT column in the target.",
+    "No action is needed if the documents were written as text. Otherwise please use MySQL 8.0.17 or later on both sides and no other tool's dump, or a LONGTEXT column in the target.",
   ),
   sessionDependentPart: check(
     26136,
@@ -156,6 +156,12 @@ export const unitErrors = {
     (table: string, others: number, reason: string) =>
       `${table}${others === 0 ? "" : ` and ${others} more`} may not have been copied as of one moment, so rows may be missing, doubled or may not match each other: ${reason}`,
     'If these tables were changed and the binlog has those changes, start the task again with `task-mode: all`. Or empty the target, and copy again with `--remove-meta` and `extra-args: "--consistency auto"` while no table is altered.',
+    { level: "medium" },
+  ),
+  copiedRowsDiffer: loadUnit(
+    34035,
+    (table: string, count: number, first: string) => `copied rows of ${table} differ in the target (${count} found), such as ${first}`,
+    "Please create the table in the target with columns and keys that keep these values, and copy again with `--remove-meta`. If the tables are meant to differ, set `compare-rows: false`.",
     { level: "medium" },
   ),
   dumpFileInDoubt: loadUnit(

@@ -7,13 +7,13 @@
  */
 import type { CodedError, Logger, World } from "@skein/base";
 import { currentPosition, logOwner, type Position } from "@skein/mysql";
-import { isStructureChange, listTables, type Pairing, readCatalog } from "../compare/catalog.ts";
+import { listTables, type Pairing, readCatalog } from "../compare/catalog.ts";
 import { type LogMark, markOf } from "../compare/change-log.ts";
-import { type ComparedTable, canBeSampled, nameOf } from "../compare/core/compared-table.ts";
+import { canBeSampled, nameOf } from "../compare/core/compared-table.ts";
 import { describeDifference } from "../compare/core/rows.ts";
 import { type Scope, scopeOfTask } from "../compare/core/scope.ts";
 import { type Confirmed, LiveComparison } from "../compare/live-comparison.ts";
-import { sampleRows } from "../compare/row-comparer.ts";
+import { isSmall } from "../compare/row-comparer.ts";
 import { createServers, type Servers } from "../compare/servers.ts";
 import { settle } from "../compare/task-comparison.ts";
 import type { SubtaskConfig } from "../config/subtask-config.ts";
@@ -220,17 +220,4 @@ async function lasting(live: LiveComparison, caughtUp: () => Promise<unknown>, s
 async function sourceEnd(servers: Servers, signal: AbortSignal): Promise<{ readonly end: Position; readonly owner: string }> {
   using lease = await servers.at(0).pool.acquire(signal);
   return { owner: await logOwner(lease.connection, signal), end: await currentPosition(lease.connection, signal) };
-}
-
-async function isSmall(servers: Servers, { sources, target }: ComparedTable, signal: AbortSignal): Promise<boolean> {
-  for (const { server, sql } of [target, ...sources]) {
-    try {
-      if ((await servers.at(server).pool.query(`SELECT 1 FROM ${sql} LIMIT 1 OFFSET ${sampleRows}`, signal)).rows.length > 0) return false;
-    } catch (error) {
-      // The statement that took it away is still to be replicated.
-      if (isStructureChange(error)) return false;
-      throw error;
-    }
-  }
-  return true;
 }

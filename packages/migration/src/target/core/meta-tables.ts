@@ -57,8 +57,8 @@ export function createMetaSchema(metaSchema: string): string {
   return `CREATE DATABASE IF NOT EXISTS ${nameLiteral(metaSchema)} DEFAULT CHARACTER SET utf8mb4 COLLATE utf8mb4_bin`;
 }
 
-/** The engine is explicit because the target's default may not be transactional. */
-export const metaTableOptions = "ENGINE=InnoDB DEFAULT CHARSET=utf8mb4 COLLATE=utf8mb4_bin";
+/** The target's default engine may not be transactional, and its default row format may not allow long keys. */
+export const metaTableOptions = "ENGINE=InnoDB ROW_FORMAT=DYNAMIC DEFAULT CHARSET=utf8mb4 COLLATE=utf8mb4_bin";
 
 export function createFenceTables(metaSchema: string, task: string): string[] {
   return [

@@ -1,0 +1,124 @@
+/** Creates the schemas and tables of a dump in the target. */
+
+import type { Logger } from "@skein/base";
+import { parseCreateTable, type ServerFlavor, type TableDefinition } from "@skein/mysql";
+import type { SubtaskConfig } from "../config/subtask-config.ts";
+import { dmErrors } from "../errors.ts";
+import { createRouter, type Route, type Router } from "../filter/core/router.ts";
+import { createTableFilter, type TableFilter } from "../filter/core/table-filter.ts";
+import { bytesOf } from "../target/core/meta-tables.ts";
+import { shownTable } from "../target/core/shown-table.ts";
+import type { Target } from "../target/target.ts";
+import { floatDefaultsIn } from "./core/create-text.ts";
+import { orderOfKinds, tableKind } from "./core/row-rules.ts";
+import { SqlSplitter, subjectOf } from "./core/split-sql.ts";
+import { type DumpContents, statementBytesMax } from "./dump-contents.ts";
+import { type DumpFolder, readWhole } from "./dump-folder.ts";
+import { nextNumberOf, type SourceSchema } from "./source.ts";
+import { createSchema, prepareTargetTable, type TargetTablePlace } from "./structures.ts";
+
+const schemaBytesMax = 64 * 1024 * 1024;
+
+export interface LoadedTable {
+  readonly schema: string;
+  readonly table: string;
+  readonly route: Route;
+  readonly definition: TableDefinition;
+  readonly place: TargetTablePlace;
+  readonly nextNumber: bigint;
+  /** In its CREATE TABLE, as a ByteString. It differs from `table` if the files were renamed. */
+  readonly writtenName: string | null;
+}
+
+interface DumpedTable {
+  readonly schema: string;
+  readonly table: string;
+  readonly create: string;
+  readonly definition: TableDefinition;
+}
+
+interface Load {
+  readonly config: SubtaskConfig;
+  readonly folder: DumpFolder;
+  readonly files: DumpContents["files"];
+  readonly target: Target;
+  readonly flavor: ServerFlavor;
+  readonly log: Logger;
+  readonly warnOfFile: (file: string, reason: string) => Promise<void>;
+}
+
+export async function prepareLoadedTables(load: Load, signal: AbortSignal): Promise<Map<string, LoadedTable>> {
+  const { config, target, flavor, log } = load;
+  const router = createRouter(config.routes, config);
+  const filter = createTableFilter(config.blockAllowList, config);
+  const defaults = await prepareSchemas(load, filter, router, signal);
+  const found = await readDefinitions(load, filter);
+  const order = ({ definition }: { readonly definition: TableDefinition }) => orderOfKinds[tableKind(definition)];
+  const tables = new Map<string, LoadedTable>();
+  for (const source of found.toSorted((a, b) => order(a) - order(b))) {
+    const { schema, table, definition } = source;
+    if (tableKind(definition) === "sequence" && target.flavor !== "mariadb") continue; // other families have none
+    const route = router.route(schema, table);
+    await createSchema(target, route.schema, defaults.get(schema) ?? null, flavor, signal);
+    const floatDefaults = async () => floatDefaultsIn(source.create);
+    const place = await prepareTargetTable(target, source, route, signal, { flavor, router, log, floatDefaults });
+    const writtenName = subjectOf(bytesOf(source.create));
+    tables.set(`${schema}\0${table}`, { schema, table, route, definition, place, writtenName, nextNumber: nextNumberOf(source.create) });
+  }
+  return tables;
+}
+
+const tableFiles = (files: Load["files"]) => [...files.values()].flatMap((file) => (file.kind === "table" ? [file] : []));
+
+/** Creates the empty ones, and returns the defaults of all. */
+async function prepareSchemas(
+  { folder, files, target, flavor }: Load,
+  filter: TableFilter,
+  router: Router,
+  signal: AbortSignal,
+): Promise<Map<string, SourceSchema>> {
+  const filled = new Set(tableFiles(files).map(({ schema }) => schema));
+  const defaults = new Map<string, SourceSchema>();
+  for (const [name, file] of files) {
+    if (file.kind !== "schema") continue;
+    const text = Buffer.from(await readWhole(folder, name, schemaBytesMax)).toString("utf8");
+    const charset = /CHARACTER SET\s*=?\s*(\w+)/i.exec(text)?.[1];
+    const collation = /COLLATE\s*=?\s*(\w+)/i.exec(text)?.[1];
+    if (charset !== undefined && collation !== undefined) defaults.set(file.schema, { charset, collation, create: "" });
+    // A schema with tables is created along with them, wherever they are routed.
+    if (!filled.has(file.schema) && filter.schemaAllowed(file.schema))
+      await createSchema(target, router.routeSchema(file.schema), defaults.get(file.schema) ?? null, flavor, signal);
+  }
+  return defaults;
+}
+
+async function readDefinitions({ config, folder, files, target, flavor, warnOfFile }: Load, filter: TableFilter): Promise<DumpedTable[]> {
+  const defined = new Set(tableFiles(files).map(({ schema, table }) => `${schema}\0${table}`));
+  const found: DumpedTable[] = [];
+  for (const [name, file] of files) {
+    if ((file.kind !== "table" && file.kind !== "data") || !filter.tableAllowed(file.schema, file.table)) continue;
+    if (file.kind === "data") {
+      if (defined.has(`${file.schema}\0${file.table}`)) continue;
+      throw dmErrors.loadRun([], new Error(`${name} has no -schema.sql file; dump the table again with its definition`));
+    }
+    const bytes = await readWhole(folder, name, schemaBytesMax);
+    const statements = statementsOf(bytes);
+    const create = statements.find((statement) => /^CREATE\s+TABLE/i.test(statement));
+    if (create === undefined) throw dmErrors.loadRun([], new Error(`no CREATE TABLE is in ${name}`));
+    if (statements.some((other) => other !== create && /^(?:CREATE\s+TABLE|INSERT|REPLACE)\b/i.test(other)))
+      await warnOfFile(name, "has rows or further tables, which were not loaded");
+    const { schema, table } = file;
+    const shown = shownTable(create);
+    // MariaDB treats a reference system as a label. MySQL would enforce it and refuse rows.
+    const text = target.flavor === "mariadb" ? shown : shown.replaceAll(/ \/\*M! REF_SYSTEM_ID=\d+ \*\//g, "");
+    found.push({ schema, table, create: text, definition: parseCreateTable(text, { schema, flavor }) });
+  }
+  if (config.mode === "load" && found.length === 0 && defined.size > 0)
+    throw dmErrors.loadRun([], new Error(`the task's block-allow-list has none of the tables in ${folder.path}`));
+  return found;
+}
+
+function statementsOf(bytes: Uint8Array): string[] {
+  const splitter = new SqlSplitter({ statementBytesMax });
+  return [...splitter.feed(bytes), ...splitter.end()].map(({ statement }) => statement.toString("latin1").trim());
+}

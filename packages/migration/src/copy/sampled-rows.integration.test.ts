@@ -1,0 +1,58 @@
+import { type DatabaseServer, startMariadb, startMysql } from "@skein/servers";
+import { afterAll, beforeAll, expect, test } from "vitest";
+import { comparingRows } from "../sync/testing/history.ts";
+import { testSubtask } from "../testing/subtask.ts";
+import { createCopyUnit } from "./copy-unit.ts";
+import { everyType, never, world } from "./testing/fixture.ts";
+
+let source: DatabaseServer;
+let target: DatabaseServer;
+beforeAll(async () => {
+  [source, target] = await Promise.all([startMysql(world, { release: "mysql-8" }), startMariadb(world)]);
+});
+afterAll(() => Promise.all([source[Symbol.asyncDispose](), target[Symbol.asyncDispose]()]));
+
+async function fill(inSource: string, inTarget = "DO 0"): Promise<void> {
+  const empty = "DROP DATABASE IF EXISTS dm_meta; DROP DATABASE IF EXISTS d; CREATE DATABASE d CHARSET utf8mb4; USE d";
+  await source.sql(`${empty}; SET sql_mode = 'ALLOW_INVALID_DATES', time_zone = '+00:00'; ${inSource}`);
+  await target.sql(`${empty}; ${inTarget}`);
+}
+
+async function findings(config = comparingRows(testSubtask(source, target, { mode: "full" }))): Promise<string[]> {
+  await using copy = createCopyUnit(world, config, { worker: "w" });
+  await copy.run(never);
+  const status = copy.status();
+  if (status.kind !== "Load") throw new Error(`the unit is ${status.kind}`);
+  return (status.load.warnings ?? []).filter(({ code }) => code === 34035).map(({ detail }) => detail);
+}
+
+const staleValue = `CREATE TABLE t (id INT PRIMARY KEY, a VARCHAR(9) COLLATE utf8mb4_general_ci, g INT AS (a = 'x') STORED);
+  INSERT t (id, a) VALUES (1, 'X'); ALTER TABLE t MODIFY a VARCHAR(9) COLLATE utf8mb4_bin`;
+
+test("a stored value that the target computes anew is reported, unless comparisons are off", async () => {
+  await fill(staleValue);
+  expect(await findings()).toEqual([expect.stringContaining("`d`.`t` differ in the target (1 found)")]);
+  expect(await findings(testSubtask(source, target, { mode: "full" }))).toEqual([]);
+});
+
+test("the first and last rows of a large table are compared", async () => {
+  const create = "CREATE TABLE t (id INT PRIMARY KEY, a INT DEFAULT 0)";
+  const rows = Array.from({ length: 25_000 }, (_, id) => `(${id})`).join();
+  await fill(
+    `${create}; INSERT t (id) VALUES ${rows}`,
+    `${create}; CREATE TRIGGER g BEFORE INSERT ON t FOR EACH ROW SET NEW.a = NEW.id IN (0, 24999)`,
+  );
+  expect(await findings()).toEqual([expect.stringContaining("(2 found)")]);
+});
+
+test("values of every type and rows that were there before are no difference", async () => {
+  await fill(`${everyType} CREATE TABLE t SELECT 1 a`, "CREATE TABLE t SELECT 1 a UNION SELECT 2");
+  expect(await findings()).toEqual([]);
+});
+
+test("a change of the source after the snapshot is no difference", async () => {
+  await fill("CREATE TABLE t SELECT 1 a");
+  await findings();
+  await source.sql("UPDATE d.t SET a = 2");
+  expect(await findings()).toEqual([]);
+});

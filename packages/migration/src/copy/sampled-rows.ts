@@ -1,0 +1,65 @@
+/**
+ * Compares samples of rows at the end of a `full` task, for differences that no check of definitions foresees. Without replication, that
+ * proves something only while the source still is as it was copied.
+ */
+import type { CodedError } from "@skein/base";
+import { type Connection, currentPosition, formatPosition, quoteTable } from "@skein/mysql";
+import { readCatalog } from "../compare/catalog.ts";
+import { canBeSampled } from "../compare/core/compared-table.ts";
+import { describeDifference } from "../compare/core/rows.ts";
+import { scopeOfTask } from "../compare/core/scope.ts";
+import { isSmall, RowComparer } from "../compare/row-comparer.ts";
+import { createServers } from "../compare/servers.ts";
+import { dmErrors, isServerFault } from "../errors.ts";
+import type { CopyRun, CopyTable } from "./copy-run.ts";
+import { unloggedWrites } from "./unlogged-writes.ts";
+
+/** An application may be waiting for the task to finish. */
+const samplingMsMax = 10_000;
+
+export async function sampleWarnings(run: CopyRun, source: Connection, signal: AbortSignal): Promise<CodedError[]> {
+  const { world, config, tables } = run;
+  if (config.syncer.compareRows === false || (await unloggedWrites(source, config, tables, signal)) !== "never") return [];
+  const position = async () => formatPosition(await currentPosition(source, signal));
+  const before = await position();
+  const unchanged = tables.filter(({ kind, row }) => kind === "table" && row.low !== null && formatPosition(row.low) === before);
+  if (unchanged.length === 0) return [];
+  const warnings: CodedError[] = [];
+  const deadline = new AbortController();
+  const timer = world.clock.timer(samplingMsMax, () => deadline.abort());
+  try {
+    for await (const warning of differingTables(run, unchanged, AbortSignal.any([signal, deadline.signal]))) warnings.push(warning);
+  } catch (error) {
+    signal.throwIfAborted();
+    if (!deadline.signal.aborted && !isServerFault(error)) throw error;
+    world.log.info("not all copied tables were sampled", { task: config.name, error });
+  } finally {
+    timer.cancel();
+  }
+  if ((await position()) !== before) return [];
+  for (const error of warnings) world.log.warn("copied rows differ in the target", { task: config.name, error });
+  return warnings;
+}
+
+async function* differingTables(
+  { world, config, router }: CopyRun,
+  tables: readonly CopyTable[],
+  signal: AbortSignal,
+): AsyncGenerator<CodedError> {
+  await using servers = createServers(world, [config.from], config.to, 1);
+  const names = new Set(tables.map(({ schema, table }) => quoteTable(schema, table)));
+  const scope = {
+    ...scopeOfTask(config),
+    includes: (schema: string, table: string) => names.has(quoteTable(schema, table)),
+    route: (schema: string, table: string) => router.route(schema, table),
+  };
+  const comparer = new RowComparer(servers);
+  for (const { id, table } of await readCatalog({ servers, scopes: [scope], keysOnly: false }, new Map(), signal)) {
+    if (table === null) continue;
+    const isSample = !(await isSmall(servers, table, signal));
+    if (isSample && !canBeSampled(table)) continue;
+    // Rows that only the target has are from other sources, or were there before.
+    const { differences } = await comparer.scan(table, signal, { isSample, counts: ({ source }) => source.length > 0 });
+    if (differences[0] !== undefined) yield dmErrors.copiedRowsDiffer([id, differences.length, describeDifference(table, differences[0])]);
+  }
+}
