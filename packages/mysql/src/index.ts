@@ -94,11 +94,19 @@ export type {
   ForeignKeySpec,
   IndexSpec,
   OtherStatement,
+  ReferencesSpec,
   TableName,
   TableOption,
   TypeSpec,
 } from "./ddl/core/ast.ts";
-export { canonicalCharset, canonicalCollation, type DdlDialect, mapCharset, mapCollation } from "./ddl/core/collations.ts";
+export {
+  canonicalCharset,
+  canonicalCollation,
+  type DdlDialect,
+  defaultCollation,
+  mapCharset,
+  mapCollation,
+} from "./ddl/core/collations.ts";
 export { canonicalDefault, unquote } from "./ddl/core/default-value.ts";
 export { ddlErrors, isStructureError } from "./ddl/core/errors.ts";
 export { ddlEventTypes } from "./ddl/core/event-types.ts";

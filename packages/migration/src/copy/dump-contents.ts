@@ -5,7 +5,7 @@
 import { dmErrors } from "../errors.ts";
 import { textOf } from "../target/core/meta-tables.ts";
 import { type DumpFile, parseDumpFileName, unescapeFileName, withoutViews } from "./core/dump-files.ts";
-import { SqlSplitter, subjectOf } from "./core/split-sql.ts";
+import { SqlSplitter, subjectOf, withoutLeadingComments } from "./core/split-sql.ts";
 import type { DumpFolder } from "./dump-folder.ts";
 
 export interface DumpContents {
@@ -77,7 +77,7 @@ export async function readDumpContents(folder: Pick<DumpFolder, "read">, all: re
 async function firstSubject(folder: Pick<DumpFolder, "read">, name: string): Promise<string | null> {
   const splitter = new SqlSplitter({ statementBytesMax });
   const among = (found: readonly { readonly statement: Buffer }[]) =>
-    found.map(({ statement }) => subjectOf(statement.toString("latin1"))).find((subject) => subject !== null);
+    found.map(({ statement }) => subjectOf(withoutLeadingComments(statement.toString("latin1")))).find((subject) => subject !== null);
   try {
     for await (const block of folder.read(name, 0)) {
       const subject = among(splitter.feed(block));

@@ -224,6 +224,19 @@ describe.each([
     expect(await loadForeignTable(columns, inserts)).toMatchObject({ load: { warnings } });
   });
 
+  test.each([
+    ["a INT PRIMARY KEY, b INT", "INSERT INTO f VALUES (1, 1), (2, 2); INSERT INTO f VALUES (1, 3), (3, 3);", "has twice"],
+    ["a INT PRIMARY KEY, b INT", "INSERT INTO f VALUES (1, 1); INSERT INTO f VALUES (1, 3);", "has twice"],
+    ["a DATE", "INSERT INTO f VALUES ('never');", "only with a warning"],
+    ["a TEXT CHARSET latin1", "/*M!999999\\- sandbox */\n-- Host\n/*!40101 SET NAMES utf8mb4 */;", "was loaded as latin1"],
+    ["a TIMESTAMP NULL", "SET time_zone = '+09:00';\n-- Rows\nINSERT INTO f VALUES (NULL);", "were loaded as UTC"],
+    ["a INT); ALTER TABLE f ADD KEY (a", "", "schema changes"],
+  ])("of another tool raise a warning for (%s) with %j", async (columns, inserts, reason) => {
+    expect(await loadForeignTable(columns, inserts)).toMatchObject({
+      load: { warnings: [{ code: 34034, detail: expect.stringContaining(reason) }] },
+    });
+  });
+
   test("of another tool keep the bytes of a default", async () => {
     await loadForeignTable("`a` varbinary(9) DEFAULT '\xff\\0'", "INSERT INTO f VALUES (DEFAULT);");
     expect(await target.sql("SELECT HEX(a) a FROM d.f")).toEqual([{ a: "FF00" }]);
@@ -371,13 +384,35 @@ test("a dump loads sequences before their tables, and the rows of a MERGE table 
   await rm(folder, { recursive: true });
 });
 
-test("another tool's dump has MySQL's JSON as text, which raises a warning", async () => {
+async function loadFiles(server: DatabaseServer, files: Readonly<Record<string, string>>) {
   await using folder = await mkdtempDisposable("/tmp/skein-dump-");
-  await using server = await startMysql(world, { settings });
-  await writeFile(join(folder.path, "metadata"), "Started dump at: 2026-01-01 00:00:00\n");
-  await writeFile(join(folder.path, "d.t-schema.sql"), "CREATE TABLE t (j JSON);");
+  for (const [name, text] of Object.entries({ metadata: "Started dump at: 2026-01-01 00:00:00\n", ...files }))
+    await writeFile(join(folder.path, name), text);
   const config = subtask(server, server);
   await using load = createLoadUnit(world, { ...config, loader: { ...config.loader, dir: folder.path }, mode: "load" }, { worker: "w" });
   await load.run(never);
-  expect(load.status()).toMatchObject({ load: { warnings: [{ code: 26105, detail: expect.stringContaining("`d`.`t`.`j`") }] } });
+  return load.status();
+}
+
+test("another tool's dump has MySQL's JSON as text, which raises a warning, and a database without its collation", async () => {
+  await using server = await startMysql(world, { settings });
+  const status = await loadFiles(server, {
+    "d-schema-create.sql": "CREATE DATABASE `d` /*!40100 DEFAULT CHARACTER SET latin1 */;",
+    "d.t-schema.sql": "CREATE TABLE t (j JSON);",
+    "d.t.sql": `INSERT INTO t VALUES ('["é"]'), (CONVERT("1" USING UTF8MB4));`,
+  });
+  expect(status).toMatchObject({ load: { warnings: [{ code: 26105, detail: expect.stringContaining("`d`.`t`.`j`") }] } });
+  expect(await server.sql("SELECT j FROM d.t")).toEqual([{ j: '["é"]' }, { j: "1" }]);
+  expect(await server.sql("SELECT @@collation_database c", { database: "d" })).toEqual([{ c: "latin1_swedish_ci" }]);
+});
+
+test("another tool's dump has UUIDs and addresses as plain strings", async () => {
+  await using server = await startMariadb(world, { settings });
+  const id = "05010ed4-0000-1000-8000-000000000001";
+  const status = await loadFiles(server, {
+    "d.t-schema.sql": "CREATE TABLE t (Id UUID PRIMARY KEY, s TEXT, ip INET6);",
+    "d.t.sql": `INSERT INTO t VALUES ("${id}",CONCAT("a,(", 'b'), "2001:db8::12:345");`,
+  });
+  expect(status).toMatchObject({ load: { warnings: [] } });
+  expect(await server.sql("SELECT * FROM d.t")).toEqual([{ Id: id, s: "a,(b", ip: "2001:db8::12:345" }]);
 });

@@ -19,12 +19,13 @@ import { openTarget, type Target } from "../target/target.ts";
 import type { Pace, Unit, UnitStatus } from "../unit.ts";
 import { claimPlans } from "./copy-plans.ts";
 import { createCopyStore, createCopyTables, saveAll } from "./copy-store.ts";
+import { textOnlyColumns } from "./core/columns.ts";
 import { type DumpMetadata, isOwnDump, parseMetadata } from "./core/dump-files.ts";
 import { inexactValues } from "./core/inexact-values.ts";
-import { insertDoubts, listedColumns } from "./core/insert-doubts.ts";
+import { type Doubt, insertDoubts, listedColumns, resultDoubts, settingDoubts } from "./core/insert-doubts.ts";
 import { etaSeconds, RateMeter } from "./core/rate.ts";
 import { ignoresSnapshots, tableKind } from "./core/row-rules.ts";
-import { rewriteInsert, SqlSplitter } from "./core/split-sql.ts";
+import { rewriteInsert, SqlSplitter, withoutLeadingComments } from "./core/split-sql.ts";
 import { readDumpContents, statementBytesMax } from "./dump-contents.ts";
 import { isOwnerFile, ownerFile } from "./dump-folder.ts";
 import { emptiedTables } from "./emptied-tables.ts";
@@ -339,6 +340,7 @@ class LoadUnit implements Unit {
       verb: insertVerb(this.#config, table.place, false),
       name: targetName(table.route),
       names: listedColumns(table.definition).map(({ name }) => quoteIdentifier(bytesOf(name))),
+      textColumns: textOnlyColumns(table.definition, table.place.definition),
       extraNames: table.route.extracted.map(({ column }) => quoteIdentifier(bytesOf(column))),
       extraLiterals: table.route.extracted.map(({ value }) => `_utf8mb4${quoteByteString(bytesOf(value))}`),
     };
@@ -349,6 +351,15 @@ class LoadUnit implements Unit {
     const refuse = insertRefusal({ flavor: this.#flavor, target }, table.definition, table.place.definition);
     const tail = insertTail(this.#config, table.place, false);
     const doubtsOf = insertDoubts(table, table.place.definition);
+    const warn = async (doubts: readonly Doubt[]) => {
+      for (const { key, reason } of doubts) await this.#warnOfFile(target, key, file.name, reason, signal);
+    };
+    const expected = {
+      // Only MariaDB and MySQL say how many rows a statement had.
+      duplicates: target.isTiDB || !table.place.isNew || this.#config.loader.onDuplicateLogical !== "",
+      // Skein writes each value exactly, even one that its column holds only with a warning.
+      warnings: isOwnDump(dump.metadata.toString("utf8")),
+    };
     let statements: string[] = [];
     let size = 0;
     const commit = async (offset: number) => {
@@ -365,7 +376,9 @@ class LoadUnit implements Unit {
           return rows.length > 0;
         },
       });
-      this.#rows += (results ?? []).slice(1, -1).reduce((sum, { affectedRows }) => sum + affectedRows, 0);
+      const written = (results ?? []).slice(1, -1);
+      await warn(resultDoubts(written, table, expected));
+      this.#rows += written.reduce((sum, { affectedRows }) => sum + affectedRows, 0);
       statements = [];
       size = 0;
       file.doneBytes = offset;
@@ -377,13 +390,14 @@ class LoadUnit implements Unit {
     };
     const take = async (found: readonly { readonly statement: Buffer; readonly endOffset: number }[]) => {
       for (const { statement, endOffset } of found) {
-        const text = statement.toString("latin1");
+        const text = withoutLeadingComments(statement.toString("latin1"));
         const sql = rewriteInsert(text, rewrite);
         if (sql === null) {
+          await warn(settingDoubts(text, table));
           if (isHarmless(text)) continue;
           throw dmErrors.loadRun([], new Error(`${file.name}: a statement before offset ${begin + endOffset} is not a supported INSERT`));
         }
-        for (const { key, reason } of doubtsOf(text)) await this.#warnOfFile(target, key, file.name, reason, signal);
+        await warn(doubtsOf(text));
         refuse?.(text);
         await this.#pace?.(signal);
         statements.push(sql + tail);

@@ -1,7 +1,7 @@
 /** Creates the schemas and tables of a dump in the target. */
 
 import type { Logger } from "@skein/base";
-import { parseCreateTable, type ServerFlavor, type TableDefinition } from "@skein/mysql";
+import { defaultCollation, parseCreateTable, type ServerFlavor, type TableDefinition } from "@skein/mysql";
 import type { SubtaskConfig } from "../config/subtask-config.ts";
 import { dmErrors } from "../errors.ts";
 import { createRouter, type Route, type Router } from "../filter/core/router.ts";
@@ -11,7 +11,7 @@ import { shownTable } from "../target/core/shown-table.ts";
 import type { Target } from "../target/target.ts";
 import { floatDefaultsIn } from "./core/create-text.ts";
 import { orderOfKinds, tableKind } from "./core/row-rules.ts";
-import { SqlSplitter, subjectOf } from "./core/split-sql.ts";
+import { SqlSplitter, subjectOf, withoutLeadingComments } from "./core/split-sql.ts";
 import { type DumpContents, statementBytesMax } from "./dump-contents.ts";
 import { type DumpFolder, readWhole } from "./dump-folder.ts";
 import { nextNumberOf, type SourceSchema } from "./source.ts";
@@ -84,7 +84,8 @@ async function prepareSchemas(
     const text = Buffer.from(await readWhole(folder, name, schemaBytesMax)).toString("utf8");
     const charset = /CHARACTER SET\s*=?\s*(\w+)/i.exec(text)?.[1];
     const collation = /COLLATE\s*=?\s*(\w+)/i.exec(text)?.[1];
-    if (charset !== undefined && collation !== undefined) defaults.set(file.schema, { charset, collation, create: "" });
+    if (charset !== undefined)
+      defaults.set(file.schema, { charset, collation: collation ?? defaultCollation(charset.toLowerCase(), flavor), create: "" });
     // A schema with tables is created along with them, wherever they are routed.
     if (!filled.has(file.schema) && filter.schemaAllowed(file.schema))
       await createSchema(target, router.routeSchema(file.schema), defaults.get(file.schema) ?? null, flavor, signal);
@@ -105,8 +106,10 @@ async function readDefinitions({ config, folder, files, target, flavor, warnOfFi
     const statements = statementsOf(bytes);
     const create = statements.find((statement) => /^CREATE\s+TABLE/i.test(statement));
     if (create === undefined) throw dmErrors.loadRun([], new Error(`no CREATE TABLE is in ${name}`));
-    if (statements.some((other) => other !== create && /^(?:CREATE\s+TABLE|INSERT|REPLACE)\b/i.test(other)))
-      await warnOfFile(name, "has rows or further tables, which were not loaded");
+    if (
+      statements.some((other) => other !== create && /^(?:CREATE\s+(?:TABLE|(?:\w+\s+)?INDEX)|ALTER\s+TABLE|INSERT|REPLACE)\b/i.test(other))
+    )
+      await warnOfFile(name, "has rows, schema changes or further tables, which were not loaded");
     const { schema, table } = file;
     const shown = shownTable(create);
     // MariaDB treats a reference system as a label. MySQL would enforce it and refuse rows.
@@ -120,5 +123,5 @@ async function readDefinitions({ config, folder, files, target, flavor, warnOfFi
 
 function statementsOf(bytes: Uint8Array): string[] {
   const splitter = new SqlSplitter({ statementBytesMax });
-  return [...splitter.feed(bytes), ...splitter.end()].map(({ statement }) => statement.toString("latin1").trim());
+  return [...splitter.feed(bytes), ...splitter.end()].map(({ statement }) => withoutLeadingComments(statement.toString("latin1")).trim());
 }

@@ -18,6 +18,7 @@
 import {
   type ByteString,
   type ColumnDefinition,
+  findColumn,
   isRowEnd,
   isRowStart,
   jsonTypesSql,
@@ -186,3 +187,12 @@ function encodedColumn({ type }: ColumnDefinition, target: ColumnDefinition, isJ
 }
 
 const sameName = (charset: string) => (charset === "utf8" ? "utf8mb3" : charset);
+
+/** The columns whose values a dump has as text, and which the target would refuse or misread as bytes. */
+export function textOnlyColumns(source: TableDefinition, target: TableDefinition): Set<ByteString> {
+  const isParsed = ({ type }: ColumnDefinition) => type.name === "json" || typeFacts[type.name].textForm !== undefined;
+  const isText = (column?: ColumnDefinition) =>
+    column !== undefined && (isParsed(column) || /^(?:utf8|ascii)/.test(column.type.charset ?? ""));
+  const found = target.columns.filter((there) => isParsed(there) && isText(findColumn(source.columns, there.name)));
+  return new Set(found.map(({ name }) => bytesOf(name).toLowerCase()));
+}

@@ -1,7 +1,8 @@
-/** INSERTs of a dump that the target accepts, although they do not fit their table's definition. */
+/** Signs that a dump's rows are not in the target as they were in the source, although no statement fails. */
 import {
   type ByteString,
   type ColumnDefinition,
+  type ExecuteResult,
   isRowEnd,
   isRowStart,
   quoteIdentifier,
@@ -18,7 +19,7 @@ interface FileTable {
   readonly definition: TableDefinition;
 }
 
-interface Doubt {
+export interface Doubt {
   /** The same for all files of a table. */
   readonly key: string;
   readonly reason: string;
@@ -59,4 +60,38 @@ export function insertDoubts(
     }
     return doubts;
   };
+}
+
+/** For a SET statement of a data file. The loader writes in UTC, and passes text on as bytes. */
+export function settingDoubts(statement: ByteString, { schema, table, definition: { columns } }: FileTable): Doubt[] {
+  const own = quoteTable(schema, table);
+  const doubts: Doubt[] = [];
+  const family = (charset: string) => charset.toLowerCase().replace(/^utf8mb.$/, "utf8");
+  const names = family(/\bNAMES\s+'?(\w+)/i.exec(statement)?.[1] ?? "binary");
+  const other = columns.find(({ type }) => !["binary", "ascii", names].includes(family(type.charset ?? "binary")));
+  if (names !== "binary" && other !== undefined)
+    doubts.push({
+      key: `${own} charset`,
+      reason: `is in ${names}, but the text of ${quoteIdentifier(other.name)} was loaded as ${other.type.charset}`,
+    });
+  const zone = /\bTIME_ZONE\s*=\s*['"]([^'"]+)/i.exec(statement)?.[1] ?? "UTC";
+  if (!/^(?:UTC|[-+]0?0:00)$/i.test(zone) && columns.some(({ type }) => type.name === "timestamp"))
+    doubts.push({ key: `${own} zone`, reason: `is in the time zone ${zone}, but its TIMESTAMP values were loaded as UTC` });
+  return doubts;
+}
+
+/** What the target's answers show beyond what is `expected`. */
+export function resultDoubts(
+  results: readonly ExecuteResult[],
+  { schema, table }: FileTable,
+  expected: { readonly duplicates: boolean; readonly warnings: boolean },
+): Doubt[] {
+  const own = quoteTable(schema, table);
+  const doubts: Doubt[] = [];
+  // The answer for a single row has no counts.
+  if (!expected.duplicates && results.some(({ info, affectedRows }) => affectedRows > Number(/\d+/.exec(info)?.[0] ?? 1)))
+    doubts.push({ key: `${own} duplicates`, reason: `has keys that the dump has twice, and ${own} keeps only one row of each` });
+  if (!expected.warnings && results.some(({ warnings }) => warnings > 0))
+    doubts.push({ key: `${own} warnings`, reason: `has values that ${own} took only with a warning, and may have changed` });
+  return doubts;
 }

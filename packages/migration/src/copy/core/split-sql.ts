@@ -76,18 +76,30 @@ export function rewriteInsert(
     readonly names: readonly string[];
     readonly extraNames: readonly string[];
     readonly extraLiterals: readonly string[];
+    /** Lower-case names of the columns that would take a string without a charset for their binary form. */
+    readonly textColumns?: ReadonlySet<string>;
   },
 ): string | null {
   const head = insertHead.exec(statement);
   if (head === null) return null;
-  let columns = head[1] ?? `(${to.names.join(",")})`;
+  const own = head[1] ?? `(${to.names.join(",")})`;
+  const appended = (items: readonly string[]) => items.map((item) => `,${item}`).join("");
   const rows = statement.slice(head[0].length);
-  if (to.extraNames.length === 0) return `${to.verb} INTO ${to.name} ${columns} VALUES ${rows}`;
-  columns = `${columns.slice(0, -1)},${to.extraNames.join(",")})`;
-  const extra = `,${to.extraLiterals.join(",")}`;
+  const isText = namesIn(own).map((name) => to.textColumns?.has(name.toLowerCase()) === true);
+  const values = to.extraNames.length > 0 || isText.includes(true) ? rewriteRows(rows, isText, appended(to.extraLiterals)) : rows;
+  return `${to.verb} INTO ${to.name} ${own.slice(0, -1)}${appended(to.extraNames)}) VALUES ${values}`;
+}
+
+function rewriteRows(rows: string, isText: readonly boolean[], extra: string): string {
+  const opensString = /\s*['"]/y;
   let out = "";
   let from = 0;
+  const insert = (at: number, text: string) => {
+    out += rows.slice(from, at) + text;
+    from = at;
+  };
   let depth = 0;
+  let column = 0;
   let quote = "";
   for (let at = 0; at < rows.length; at++) {
     const character = rows[at] as string;
@@ -95,13 +107,14 @@ export function rewriteInsert(
       if (character === "\\" && quote !== "`") at++;
       else if (character === quote) quote = "";
     } else if (character === "'" || character === '"' || character === "`") quote = character;
-    else if (character === "(") depth++;
-    else if (character === ")" && --depth === 0) {
-      out += rows.slice(from, at) + extra;
-      from = at;
+    else if (character === ")" && --depth === 0) insert(at, extra);
+    else if ((character === "(" && ++depth === 1) || (character === "," && depth === 1)) {
+      column = character === "(" ? 0 : column + 1;
+      opensString.lastIndex = at + 1;
+      if (isText[column] === true && opensString.test(rows)) insert(at + 1, "_utf8mb4");
     }
   }
-  return `${to.verb} INTO ${to.name} ${columns} VALUES ${out}${rows.slice(from)}`;
+  return out + rows.slice(from);
 }
 
 const subjectHead =
@@ -115,8 +128,20 @@ export function subjectOf(statement: string): string | null {
 
 /** The names in an INSERT's column list; null if it has none. */
 export function insertedColumns(statement: string): string[] | null {
-  const names = insertHead.exec(statement)?.[1]?.matchAll(/`((?:[^`]|``)+)`|[\w$\x80-\xff]+/g);
-  return names?.map(([bare, quoted]) => quoted?.replaceAll("``", "`") ?? bare).toArray() ?? null;
+  const list = insertHead.exec(statement)?.[1];
+  return list === undefined ? null : namesIn(list);
+}
+
+function namesIn(list: string): string[] {
+  return Array.from(list.matchAll(/`((?:[^`]|``)+)`|[\w$\x80-\xff]+/g), ([bare, quoted]) => quoted?.replaceAll("``", "`") ?? bare);
+}
+
+/** A comment that servers run stays. */
+export function withoutLeadingComments(statement: string): string {
+  const lead = /\s+|\/\*(?!!).*?\*\/|(?:--|#)[^\n]*/sy;
+  let start = 0;
+  while (lead.test(statement)) start = lead.lastIndex;
+  return statement.slice(start);
 }
 
 const escapes: Readonly<Record<string, string>> = { "0": "\0", b: "\b", n: "\n", r: "\r", t: "\t", Z: "\x1a" };
