@@ -4,6 +4,7 @@ import { logsCascades } from "../copy/source.ts";
 import { dmErrors } from "../errors.ts";
 import { routedTables, selectionOf } from "../filter/core/table-selection.ts";
 import { commentVersion, hasJsonTable, nameFolding, readServerDefaults } from "../sync/server-defaults.ts";
+import { crossShardCascades } from "../target/core/definition-differences.ts";
 import { createFilterRisks } from "./core/filter-risks.ts";
 import { foreignCheckpoints } from "./core/foreign-checkpoints.ts";
 import { versionRisks } from "./core/generated-risks.ts";
@@ -87,7 +88,9 @@ export async function structureProblems(
       if (there !== null) prepared.add(quoteTable(schema, table));
       const isBegun = begun?.has(quoteTable(own.schema, own.table)) === true;
       if (isBegun) continued.add(quoteTable(schema, table));
+      const crossing = there !== null && replicates ? crossShardCascades(own.definition, there, selection.router) : [];
       const risks = [
+        ...crossing.map((cascade) => dmErrors.definitionDiffers([quoteTable(own.schema, own.table), [cascade]])),
         ...valueRisks(own.definition, there, target.isTiDB, connection.flavor !== target.flavor),
         ...(connection.flavor === "mysql" || (target.flavor === "mysql" && !target.isTiDB) ? partitionRisks(own.definition, there) : []),
         ...versionRisks(own.definition, there, connection, target),

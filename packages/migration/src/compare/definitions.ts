@@ -6,7 +6,13 @@ import { dmErrors } from "../errors.ts";
 import { type Router, withRoutedKeys } from "../filter/core/router.ts";
 import type { PlaceName } from "../sync/core/written-statement.ts";
 import type { NameFolding } from "../sync/server-defaults.ts";
-import { definitionDifferences, keyOrderDifferences, parentDifferences, withoutExtracted } from "../target/core/definition-differences.ts";
+import {
+  crossShardCascades,
+  definitionDifferences,
+  keyOrderDifferences,
+  parentDifferences,
+  withoutExtracted,
+} from "../target/core/definition-differences.ts";
 import { bytesOf } from "../target/core/meta-tables.ts";
 import { shownTable, tableText } from "../target/core/shown-table.ts";
 import { nullWhenClosed } from "../target/target-errors.ts";
@@ -38,7 +44,10 @@ export async function compareDefinition(
   if (other === null) return { there: null, warning: differs([`${quoteTable(route.schema, route.table)} is missing or unreadable`]) };
   const there = withoutExtracted(other.definition, route);
   const differences = definitionDifferences(own.definition, there, { source: own.flavor, target: target.isTiDB ? "tidb" : target.flavor });
-  differences.push(...parentDifferences(withRoutedKeys(own.definition, router), there, foldName));
+  differences.push(
+    ...parentDifferences(withRoutedKeys(own.definition, router), there, foldName),
+    ...crossShardCascades(own.definition, other.definition, router),
+  );
   if (differences.length === 0) differences.push(...floatDifferences(own, other));
   // Each family sorts keys by its own rules.
   if (differences.length === 0 && own.flavor === target.flavor && !target.isTiDB)

@@ -30,24 +30,30 @@ import { treatmentOf } from "../sync/core/statement-treatment.ts";
 import { concernedNames } from "../sync/core/written-statement.ts";
 import { type DdlHandlerOptions, type DdlOutcome, merge, nothingDone } from "../sync/ddl-options.ts";
 import { type DdlSteps, statementKey } from "../sync/ddl-steps.ts";
+import { zonedPart } from "../sync/lasting-doubts.ts";
 import { onlineStatement } from "../sync/online-store.ts";
 import type { RebuiltDdl } from "../sync/rebuilt-ddl.ts";
 import { refuseOwnValues } from "../sync/refused-alters.ts";
 import type { SchemaCharsets } from "../sync/schema-charsets.ts";
+import type { TimeZones } from "../sync/time-zones.ts";
 import { isCreatedByTool } from "../sync/tool-steps.ts";
 import { checkToolValues } from "../sync/tool-values.ts";
+import { refilledColumns, warnOfTimes } from "./column-doubts.ts";
 import { partKey } from "./core/ask.ts";
+import { addedReferences } from "./core/cascades.ts";
 import { type Change, describeChange, dropsDuplicates } from "./core/change.ts";
 import { type Request, type Run, type StatementPlace, type TableRef, tableName } from "./core/group.ts";
-import type { Cause } from "./core/holds.ts";
-import { asModify, dropPart, type Part, partsOf, refOf, withoutMethod } from "./core/parts.ts";
-import { addedClockColumns, columnOf, fillsAlike, nameOf, readsClock, rezonedColumns, structureOf } from "./core/structure.ts";
+import type { Cause, Standing } from "./core/holds.ts";
+import { jointDoubts } from "./core/joint-doubts.ts";
+import { asRedefinition, dropPart, type Part, partsOf, refOf, withoutMethod } from "./core/parts.ts";
+import { structureOf } from "./core/structure.ts";
 import type { SourceShards } from "./source-shards.ts";
 
 export interface ShardDdlOptions extends DdlHandlerOptions {
   readonly shards: SourceShards;
   readonly steps: DdlSteps;
   readonly rebuilt: RebuiltDdl;
+  readonly zones: TimeZones;
   readonly charsets: SchemaCharsets;
 }
 
@@ -149,16 +155,20 @@ export class ShardDdl {
     return merge([watched, (await this.#toolPart(part, turn)) ?? (await this.#tablePart(part, turn))]);
   }
 
-  /** A table that is renamed from a held one, or created like it, is held as well. */
+  /** A table that is renamed from a held one, created like it, or gets joined to it by cascades is held as well. */
   async #isDue(part: TablePart, { place }: Turn): Promise<boolean> {
     const { shards } = this.#options;
-    const keys = this.#holdKeys(part);
-    const standings = keys.map((key) => shards.holds.standing(key, this.#logged.place, place));
-    const held = keys[standings.indexOf("held")];
-    if (held === undefined) return standings.includes("due");
-    const due = keys.filter((_, at) => standings[at] === "due");
-    if (due.length > 0) await this.#hold(due, place, shards.holds.causeOf(held) as Cause);
-    return false;
+    const having = (standing: Standing, keys: readonly string[]) =>
+      keys.filter((key) => shards.holds.standing(key, this.#logged.place, place) === standing);
+    const own = this.#holdKeys(part);
+    if (having("applied", own).length === own.length) return false;
+    const joined = part.statements.flatMap(addedReferences).length > 0 ? this.#withJoined(part) : [];
+    const [held] = having("held", [...own, ...joined.map((table) => shards.holdKey(table))]);
+    if (held === undefined) return true;
+    const cause = shards.holds.causeOf(held) as Cause;
+    const keys = having("due", [...(own.includes(held) ? own : []), ...this.#keysToHold(joined, cause)]);
+    if (keys.length > 0) await this.#hold(keys, place, cause);
+    return having("held", own).length === 0;
   }
 
   #holdKeys({ statements }: Part): string[] {
@@ -166,12 +176,18 @@ export class ShardDdl {
     return [...new Set(names.map((name) => this.#options.shards.holdKey(refOf(name))))];
   }
 
+  #withJoined({ table, statements }: TablePart): TableRef[] {
+    const { shards, tables } = this.#options;
+    return [table, ...shards.joinedByCascades(table, statements.flatMap(addedReferences))].filter((each) =>
+      tables.isWanted(each.schema, each.table),
+    );
+  }
+
   /** Tables joined by cascades wait together, unless one of them is a shard that has yet to reach the statement. */
-  #joinedKeys(table: TableRef): string[] {
+  #keysToHold(joined: readonly TableRef[], cause: Cause): string[] {
     const { shards, definitions } = this.#options;
-    const joined = shards.joinedByCascades(table);
-    const target = tableName(shards.targetOf(table));
-    if (joined.every((each) => tableName(shards.targetOf(each)) !== target))
+    const target = tableName(cause.target);
+    if (joined.every((each) => tableName(shards.targetOf(each)) !== target || tableName(each) === tableName(cause.shard)))
       return joined.map((each) => shards.holdKey(each)).filter((key) => shards.holds.standing(key, this.#logged.place) === "due");
     definitions.warnOfRows(`${target} cascades`, () => dmErrors.shardCascades([target]));
     return [];
@@ -274,9 +290,10 @@ export class ShardDdl {
   }
 
   async #alter(part: TablePart, turn: Turn): Promise<DdlOutcome> {
-    const { tables, tracker, shards, definitions } = this.#options;
+    const { tables, tracker, shards, definitions, zones } = this.#options;
+    const { event, signal } = this.#logged;
     const { schema, table } = part.table;
-    const before = await tables.track(schema, table, this.#logged.signal);
+    const before = await tables.track(schema, table, signal);
     if (before === null) return await this.#plainly(part, turn);
     const changes: Change[] = [];
     let after = before;
@@ -290,12 +307,14 @@ export class ShardDdl {
     } finally {
       tracker.setTable(before);
     }
-    if (!turn.isSkipped) await this.#warnOfTimes(part.table, before, after);
-    const refilled = turn.isSkipped ? [] : await this.#refilledColumns(part.table, before, after);
-    const request: Request = { kind: "alter", before: structureOf(before), after: structureOf(after), changes };
+    if (!turn.isSkipped) await warnOfTimes(this.#options, part.table, before, after);
+    const refilled = turn.isSkipped ? [] : await refilledColumns(this.#options, part.table, before, after, signal);
+    const zone = zonedPart(before, after, event.sql) === null ? {} : { zone: await zones.of(event, signal) };
+    const request: Request = { kind: "alter", before: structureOf(before), after: structureOf(after), changes, ...zone };
     const outcome = await this.#ask(part, request, turn, {
       track: () => this.#keep({ kind: "tableAltered", table: after, before }),
-      run: (run, isMerged) => this.#runAlter(part, run, { ...turn, isWhole: turn.isWhole && (!isMerged || this.#isUniform(run)) }, before),
+      run: (run, isMerged) =>
+        this.#runAlter(part, run, { ...turn, isWhole: turn.isWhole && (!isMerged || this.#isUniform(run)) }, before, changes),
     });
     // A shard that waits may get another statement from the operator.
     if (shards.holds.standing(shards.holdKey(part.table), this.#logged.place) === "held") return outcome;
@@ -306,37 +325,12 @@ export class ShardDdl {
     return outcome;
   }
 
-  /** A shard that joined late has got the target's present default in the columns that it lacks. */
-  async #refilledColumns(table: TableRef, before: TableDefinition, after: TableDefinition): Promise<string[]> {
-    const { shards, tables } = this.#options;
-    const added = after.columns.filter((column) => column.generated === undefined && columnOf(before, nameOf(column)) === undefined);
-    if (added.length === 0 || !(await shards.isMerged(table))) return [];
-    const to = shards.targetOf(table);
-    const target = await tables.presentTargetDefinition(to.schema, to.table, this.#logged.signal);
-    return added.flatMap((column) => {
-      const there = target === null ? undefined : columnOf(target, nameOf(column));
-      return there === undefined || readsClock(column) || fillsAlike(column, there) ? [] : column.name;
-    });
-  }
-
-  async #warnOfTimes(table: TableRef, before: TableDefinition, after: TableDefinition): Promise<void> {
-    const { shards, definitions } = this.#options;
-    const timed = addedClockColumns(before, after);
-    const rezoned = rezonedColumns(before, after);
-    if (timed.length + rezoned.length === 0 || !(await shards.isMerged(table))) return;
-    const target = tableName(shards.targetOf(table));
-    for (const name of timed) definitions.warnOfRows(`${target} ${name}`, () => dmErrors.shardTimes([quoteIdentifier(name), target]));
-    const reason = "they are converted in the time zone of one shard";
-    for (const name of rezoned)
-      definitions.warnOfRows(`${target} ${name} ${reason}`, () => dmErrors.shardValues([quoteIdentifier(name), target, reason]));
-  }
-
   /** Whether the target has the structure of this shard, so that it can be read back from there. */
   #isUniform({ steps }: Run): boolean {
     return this.#options.shards.isPessimistic && steps.every((step) => step === "run");
   }
 
-  async #runAlter(part: TablePart, { steps }: Run, turn: Turn, before: TableDefinition): Promise<DdlOutcome> {
+  async #runAlter(part: TablePart, { steps }: Run, turn: Turn, before: TableDefinition, changes: readonly Change[]): Promise<DdlOutcome> {
     if (turn.isWhole) return await this.#plainly(part, turn);
     const { rebuilt, flavor, tracker, tables } = this.#options;
     const { signal } = this.#logged;
@@ -348,7 +342,13 @@ export class ShardDdl {
     for (const [at, statement] of part.statements.entries()) {
       if (steps[at] !== "run") this.#tracked(statement, part.table, turn);
       if (steps[at] !== "skip")
-        outcomes.push(await rebuilt.run([steps[at] === "run" ? statement : asModify(statement)], this.#eventOf(statement), signal));
+        outcomes.push(
+          await rebuilt.run(
+            [steps[at] === "run" ? statement : asRedefinition(statement, changes[at] as Change)],
+            this.#eventOf(statement),
+            signal,
+          ),
+        );
     }
     tables.forget();
     const table = tracker.table(before.schema, before.name) ?? before;
@@ -431,10 +431,16 @@ export class ShardDdl {
     turn: Turn,
     ways: { readonly track: () => DdlOutcome; readonly run?: (run: Run, isMerged: boolean) => Promise<DdlOutcome> },
   ): Promise<DdlOutcome> {
-    const { shards, beforeExecute, steps, log } = this.#options;
+    const { shards, beforeExecute, steps, log, definitions } = this.#options;
     const { event, place, signal } = this.#logged;
     await beforeExecute();
+    const member = shards.member(part.table);
     const { verdict, group } = await shards.ask(part.table, { place: turn.place, request, isSkipped: turn.isSkipped });
+    const target = tableName(group);
+    const isLate = verdict.kind === "pass" && member?.waiting === undefined && member?.version !== shards.member(part.table)?.version;
+    if (request.kind === "alter" && !turn.isSkipped)
+      for (const reason of jointDoubts(group, request, isLate))
+        definitions.warnOfRows(`${target} ${reason}`, () => dmErrors.rowsInDoubt([target, reason]));
     switch (verdict.kind) {
       case "refuse":
         throw verdict.error;
@@ -443,11 +449,15 @@ export class ShardDdl {
       case "wait": {
         log.info("a shard waits", { shard: tableName(part.table), sql: event.sql.slice(0, 500) });
         const start = startOf(place.start);
-        const cause = { target: shards.targetOf(part.table), shard: part.table, start, loggedMs: event.timestamp * 1000 };
-        await this.#hold(this.#holdKeys(part).concat(shards.holdKey(part.table), this.#joinedKeys(part.table)), turn.place, {
-          ...cause,
+        const cause = {
+          target: shards.targetOf(part.table),
+          shard: part.table,
+          start,
+          loggedMs: event.timestamp * 1000,
           instructions: shards.instructionsAt(start),
-        });
+        };
+        const joined = this.#keysToHold(this.#withJoined(part), cause);
+        await this.#hold([...this.#holdKeys(part), shards.holdKey(part.table), ...joined], turn.place, cause);
         return nothingDone;
       }
       case "run": {

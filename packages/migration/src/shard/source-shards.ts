@@ -1,6 +1,6 @@
 /** One source's part in the coordination, for one run of its stream: its shards, which of them are held, and when they are released. */
 import type { World } from "@skein/base";
-import { formatPosition, type Position, type TableDefinition } from "@skein/mysql";
+import { formatPosition, type Position, type ReferencesSpec, type TableDefinition } from "@skein/mysql";
 import type { SubtaskConfig } from "../config/subtask-config.ts";
 import { dmErrors } from "../errors.ts";
 import type { OnlineDdl } from "../filter/core/online-ddl.ts";
@@ -119,10 +119,11 @@ export class SourceShards {
     return [...this.#members.values()].flatMap((members) => [...members.values()].filter((member) => member.schema === schema));
   }
 
-  joinedByCascades(table: TableRef): TableRef[] {
+  joinedByCascades(table: TableRef, added: readonly ReferencesSpec[]): TableRef[] {
     return joinedByCascades(
       table,
       [...this.#members.values()].flatMap((members) => [...members.values()]),
+      added,
     );
   }
 

@@ -156,6 +156,16 @@ describe("an online schema change", () => {
     }
   });
 
+  test("may follow one that has left its shadow behind, also across a restart", async () => {
+    const [givenUp] = toolRun("ADD m INT").split("RENAME");
+    const [run, swap] = toolRun("ADD n INT DEFAULT 4").replaceAll("_t_new", "__t_new").split("RENAME");
+    const config = await prepare(source, target, { copied, logged: `${givenUp} DROP TRIGGER pt_osc_d_t_del; ${run}` });
+    await catchUp(config);
+    await source.sql(`USE d; RENAME${swap}; DROP TABLE _t_new`);
+    await catchUp(config);
+    expect(await expectEqual(source, target, "d")).toBe(1);
+  });
+
   test("is followed although the task ignores the tool's tables", async () => {
     const logged = `CREATE /* gh-ost */ TABLE _t_gho LIKE t; ALTER /* gh-ost */ TABLE _t_gho ADD n INT DEFAULT 1;
       INSERT _t_gho (id, at) SELECT * FROM t; RENAME /* gh-ost */ TABLE t TO _t_del, _t_gho TO t; DROP TABLE _t_del`;

@@ -144,7 +144,7 @@ export class DdlHandler {
   #sharded(shards: SourceShards, logged: LoggedDdl, place: EventPlace, signal: AbortSignal): ShardDdl {
     const { event, outline } = logged;
     const sharded: ShardDdl = new ShardDdl(
-      { ...this.#options, shards, steps: this.#steps, rebuilt: this.#rebuilt, charsets: this.#charsets },
+      { ...this.#options, shards, steps: this.#steps, rebuilt: this.#rebuilt, zones: this.#zones, charsets: this.#charsets },
       {
         event,
         place,
@@ -229,7 +229,7 @@ export class DdlHandler {
   }
 
   async #watchTools(outline: StatementOutline, logged: LoggedDdl, sharded: ShardDdl | null, signal: AbortSignal): Promise<DdlOutcome> {
-    const { online, flavor, shadowRows, saveOnline } = this.#options;
+    const { online, flavor, shadowRows, saveOnline, shards } = this.#options;
     const { event } = logged;
     if (online === null) return nothingDone;
     const taken: DdlOutcome[] = [];
@@ -237,6 +237,7 @@ export class DdlHandler {
       online,
       flavor,
       shadowRows,
+      isHeld: ({ ghostSchema: schema, ghostTable: table }) => shards?.holds.isHeld(shards.holdKey({ schema, table })) === true,
       save: saveOnline,
       takeAway: async (table) => {
         const drop: DdlStatement = { kind: "dropTables", tables: [table], ifExists: true };

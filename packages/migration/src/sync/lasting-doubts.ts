@@ -154,7 +154,7 @@ function addedColumns(before: TableDefinition | null, after: TableDefinition): C
 }
 
 /** What the statement may have computed for another season than its own; null if nothing. */
-function zonedPart(before: TableDefinition | null, after: TableDefinition, sql: string): string | null {
+export function zonedPart(before: TableDefinition | null, after: TableDefinition, sql: string): string | null {
   if (/\bVALUES\b.*\bUNIX_TIMESTAMP\b/is.test(sql) && after.partitioning !== undefined) return "a partition's bound";
   // A constant default also fills the inserts whose row image omits the column.
   const isNewConstant = ({ name, type, defaultSql = "" }: ColumnDefinition) =>

@@ -10,10 +10,12 @@ export async function loadOnline(target: Target, online: OnlineDdl, signal: Abor
   );
   for (const [schema, table, ddls] of rows) {
     const parsed: unknown = JSON.parse(textOf(ddls ?? "{}"));
-    const { ddls: saved = [], isGuess, isDetached, isBypassed } = parsed as Partial<OnlineDdlRecord>;
-    const place = { ghostSchema: textOf(schema ?? ""), ghostTable: textOf(table ?? "") };
-    const marks = { ...(isGuess ? { isGuess } : {}), ...(isDetached ? { isDetached } : {}), ...(isBypassed ? { isBypassed } : {}) };
-    online.restore({ ...place, ddls: saved, ...marks });
+    online.restore({
+      ddls: [],
+      ...(parsed as Partial<OnlineDdlRecord>),
+      ghostSchema: textOf(schema ?? ""),
+      ghostTable: textOf(table ?? ""),
+    });
   }
 }
 

@@ -8,6 +8,8 @@ export interface ToolRunsOptions {
   readonly online: OnlineDdl;
   readonly flavor: "mysql" | "mariadb";
   readonly shadowRows: ShadowRows;
+  /** Whether its table waits for other shards, so that the stream has already passed its swap. */
+  readonly isHeld: (record: OnlineDdlRecord) => boolean;
   /** Makes a record durable, or forgets it. */
   readonly save: (record: OnlineDdlRecord, isForgotten: boolean) => Promise<void>;
   /** Drops a table in the target that was followed like any other until now, and is still empty. */
@@ -42,10 +44,10 @@ export class ToolRuns {
 
   /** Call before each statement. `parsed` is called only for tables that look like shadows. */
   async watch(outline: StatementOutline, event: QueryEvent, parsed: () => readonly DdlStatement[]): Promise<void> {
-    const { online, shadowRows, save, takeAway } = this.#options;
+    const { online, shadowRows, save, takeAway, isHeld } = this.#options;
     if (outline.what === "drop trigger") {
       const [, quoted, bare, trigger = ""] = droppedTrigger.exec(event.sql) ?? [];
-      for (const record of online.detach(quoted ?? bare ?? event.schema, trigger)) await save(record, false);
+      for (const record of online.detach(quoted ?? bare ?? event.schema, trigger, isHeld)) await save(record, false);
       return;
     }
     const subject = outline.names.find(({ role }) => role === "subject");
@@ -54,9 +56,10 @@ export class ToolRuns {
     const { name } = subject;
     if (outline.what === "create trigger") {
       const trigger = outline.names.find(({ role }) => role === "trigger")?.name ?? "";
-      for (const record of online.attach(schema, trigger)) await save(record, false);
+      const writesTo = (shadow: string) => isToolTrigger(outline, event.sql, shadow);
+      for (const record of online.attach(schema, trigger, writesTo)) await save(record, false);
       for (const { ghostTable } of online.guesses(schema, name)) {
-        if (!isToolTrigger(outline, event.sql, ghostTable)) continue;
+        if (!writesTo(ghostTable)) continue;
         await takeAway({ schema, name: ghostTable });
         await save(online.confirm(schema, ghostTable), false);
       }

@@ -66,6 +66,8 @@ export interface OnlineDdlRecord {
   readonly isDetached?: true;
   /** A statement changed the real table in a way that the tool does not carry over to the shadow. */
   readonly isBypassed?: true;
+  /** The run was given up, and a later one works on the table with another shadow. */
+  readonly isAbandoned?: true;
 }
 
 /** A logged statement about one table; RENAME includes both names. */
@@ -141,9 +143,9 @@ export class OnlineDdl {
   }
 
   #shadowsOf(schema: string, realTable: string): OnlineDdlRecord[] {
-    return this.records.filter(({ isGuess, ghostSchema, ghostTable }) => {
+    return this.records.filter(({ isGuess, isAbandoned, ghostSchema, ghostTable }) => {
       const ghost = this.#tables.classify(ghostTable);
-      return !isGuess && ghostSchema === schema && ghost.kind === "shadow" && ghost.realTable === realTable;
+      return !isGuess && !isAbandoned && ghostSchema === schema && ghost.kind === "shadow" && ghost.realTable === realTable;
     });
   }
 
@@ -177,13 +179,16 @@ export class OnlineDdl {
   }
 
   /** The shadows that pt-online-schema-change keeps up to date with this trigger, now marked as having lost it. */
-  detach(schema: string, trigger: string): OnlineDdlRecord[] {
-    return this.#fedBy(schema, trigger).map((record) => this.#keep({ ...record, isDetached: true }));
+  detach(schema: string, trigger: string, isHeld: (record: OnlineDdlRecord) => boolean): OnlineDdlRecord[] {
+    return this.#fedBy(schema, trigger).flatMap((record) => (isHeld(record) ? [] : this.#keep({ ...record, isDetached: true })));
   }
 
-  /** Undoes `detach`: the tool may drop each trigger just before it creates it. */
-  attach(schema: string, trigger: string): OnlineDdlRecord[] {
-    return this.#fedBy(schema, trigger).flatMap(({ isDetached, ...record }) => (isDetached ? this.#keep(record) : []));
+  /** Undoes `detach` for the shadow that the new trigger writes to: the tool may drop each trigger just before it creates it. */
+  attach(schema: string, trigger: string, writesTo: (shadow: string) => boolean): OnlineDdlRecord[] {
+    return this.#fedBy(schema, trigger).flatMap(({ isDetached, ...record }) => {
+      if (!writesTo(record.ghostTable)) return this.#keep({ ...record, isDetached: true, isAbandoned: true });
+      return isDetached ? this.#keep(record) : [];
+    });
   }
 
   /** The shadows of a table that is truncated or altered, now marked as having missed that. */

@@ -21,7 +21,7 @@ import {
   withMember,
   withoutMembers,
 } from "./group.ts";
-import { columnOf, nameOf, type Structure, signatureOf } from "./structure.ts";
+import { columnOf, indexOf, nameOf, type Structure, signatureOf } from "./structure.ts";
 import type { Verdict } from "./verdict.ts";
 
 export interface Question {
@@ -150,7 +150,7 @@ function afterJointRun(group: Group, runner: Member, request: AlterRequest): Gro
     return isAhead(group, member, request) ? { ...member, version } : member;
   });
   const statement = { text: textOf(request), before: signatureOf(request.before), retires };
-  return { ...group, members, version, history: [...group.history, statement].slice(-historyMax) };
+  return { ...group, members, version, lastRun: undefined, history: [...group.history, statement].slice(-historyMax) };
 }
 
 function afterOwnChange(group: Group, member: Member, request: AlterRequest, run: Run | null): Group {
@@ -167,6 +167,21 @@ function afterOwnChange(group: Group, member: Member, request: AlterRequest, run
     ...next,
     members: next.members.map((each) => ({ ...each, dropped: each.dropped.filter((name) => !gone.includes(name)) })),
     additions: [...next.additions, ...added],
+    lastRun: lastRunAfter(next, request, run),
+  };
+}
+
+function lastRunAfter({ lastRun, members }: Group, { changes, after }: AlterRequest, run: Run | null): Group["lastRun"] {
+  const effects = changes.filter((_, at) => run !== null && run.steps[at] !== "skip").map(({ effect }) => effect);
+  const columns = effects.flatMap((effect) => ("column" in effect ? effect.column : []));
+  const indexes = effects.flatMap((effect) => (effect.kind === "addIndex" ? (indexOf(after, effect.name) ?? []) : []));
+  const latest = <T extends { readonly name: string }>(all: readonly T[], find: (structure: Structure, name: string) => T | undefined) =>
+    [...new Map(all.map((each) => [nameOf(each), each])).values()].filter((each) =>
+      members.some(({ structure }) => find(structure, nameOf(each)) !== undefined),
+    );
+  return {
+    columns: latest([...(lastRun?.columns ?? []), ...columns], columnOf),
+    indexes: latest([...(lastRun?.indexes ?? []), ...indexes], indexOf),
   };
 }
 

@@ -1,21 +1,44 @@
 /** The target repeats cascades by itself, which gives the source's result only if the joined tables' changes arrive in their order. */
+import type { DdlStatement, ReferencesSpec } from "@skein/mysql";
 import { foreignKeyRoles, isCascading } from "../../sync/core/foreign-key-roles.ts";
 import { type Member, type TableRef, tableName } from "./group.ts";
 
-/** The other tables whose changes must stay in order with those of `table`. `members`: all of one source. */
-export function joinedByCascades(table: TableRef, members: readonly Member[]): Member[] {
-  const links = members.flatMap((member) => {
-    const { schema, structure, waiting } = member;
+/**
+ * The other tables whose changes must stay in order with those of `table`.
+ *
+ * @param members all of one source
+ * @param added keys that `table` is about to get
+ */
+export function joinedByCascades(table: TableRef, members: readonly Member[], added: readonly ReferencesSpec[]): TableRef[] {
+  const known = members.flatMap((child) => {
+    const { schema, structure, waiting } = child;
     const keys = [...structure.foreignKeys, ...(waiting?.request.kind === "alter" ? waiting.request.after.foreignKeys : [])];
-    return keys.map((key) => ({
-      tables: [tableName(member), tableName({ schema: key.referencedSchema ?? schema, table: key.referencedTable })] as const,
-      cascades: isCascading([key.onDelete, key.onUpdate]),
-    }));
+    return keys.map((key) => ({ child, parent: { schema: key.referencedSchema ?? schema, table: key.referencedTable }, key }));
   });
+  const all = [
+    ...known,
+    ...added.map((key) => ({ child: table, parent: { schema: key.table.schema ?? table.schema, table: key.table.name }, key })),
+  ];
+  const links = all.map(({ child, parent, key }) => ({
+    ends: [child, parent],
+    tables: [tableName(child), tableName(parent)] as const,
+    cascades: isCascading([key.onDelete, key.onUpdate]),
+  }));
   const roles = foreignKeyRoles(links);
   const ordered = links.filter(({ tables }) => tables.some((name) => roles.get(name) === "cascades"));
-  const joined = new Set([tableName(table)]);
-  for (const name of joined) for (const { tables } of ordered) if (tables.includes(name)) for (const each of tables) joined.add(each);
+  const joined = new Map([[tableName(table), table]]);
+  for (const name of joined.keys())
+    for (const { tables, ends } of ordered) if (tables.includes(name)) for (const end of ends) joined.set(tableName(end), end);
   joined.delete(tableName(table));
-  return members.filter((member) => joined.has(tableName(member)));
+  return [...joined.values()];
+}
+
+/** The foreign keys that a statement writes, also those in a column's definition. */
+export function addedReferences(statement: DdlStatement): ReferencesSpec[] {
+  if (statement.kind === "createTable")
+    return [...statement.foreignKeys, ...statement.columns].flatMap(({ references }) => references ?? []);
+  if (statement.kind !== "alterTable") return [];
+  return statement.changes.flatMap((change) =>
+    change.kind === "addForeignKey" ? change.foreignKey.references : "column" in change ? (change.column.references ?? []) : [],
+  );
 }

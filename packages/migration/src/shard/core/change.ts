@@ -1,6 +1,6 @@
 /** What one clause of an ALTER TABLE means for the table that shards are merged into. */
 import type { AlterChange, ColumnDefinition, DdlStatement } from "@skein/mysql";
-import { columnOf, hasIndex, hasKey, holds, isUnique, nameOf, readsClock, type Structure } from "./structure.ts";
+import { columnOf, hasKey, holds, indexOf, isSameIndex, isUnique, nameOf, readsClock, type Structure } from "./structure.ts";
 
 export type Effect =
   /** It concerns only the shard's own storage or counter, or an event filter ignores it. */
@@ -23,8 +23,10 @@ export interface Change {
 
 export function describeChange(sql: string, statement: DdlStatement, before: Structure, after: Structure): Change {
   const clauses = clausesOf(statement);
-  const effects = clauses.map((clause) => effectOf(clause, before, after));
-  return { sql, effect: combined(effects, hasKey(before)), retires: clauses.flatMap(retiredBy) };
+  const retires = clauses.flatMap(retiredBy);
+  const kept = { ...before, columns: before.columns.filter((column) => !retires.includes(nameOf(column))) };
+  const effects = clauses.map((clause) => effectOf(clause, clause.kind === "addColumn" ? kept : before, after));
+  return { sql, effect: combined(effects, hasKey(before)), retires };
 }
 
 /** ALTER IGNORE keeps one row per new key, which in the target would be one of all shards. */
@@ -82,8 +84,9 @@ function effectOf(clause: AlterChange, before: Structure, after: Structure): Eff
 
 function added(name: string, before: Structure, after: Structure): Effect {
   const column = columnOf(after, name);
-  if (column === undefined || after.columns.length === before.columns.length) return { kind: "none" };
+  if (column === undefined || columnOf(before, name) !== undefined) return { kind: "none" };
   if (column.autoIncrement === true) return { kind: "refused", reason: "numbersRows" };
+  if (after.foreignKeys.length > before.foreignKeys.length) return together("other");
   return isInUniqueKey(after, name) || followsRow(column, after) || isComputed(column) ? together("other") : { kind: "addColumn", column };
 }
 
@@ -113,12 +116,16 @@ function modified(name: string, before: Structure, after: Structure): Effect {
   const isPlain =
     was.type.collation === column.type.collation &&
     was.autoIncrement === column.autoIncrement &&
+    (was.onUpdateSql === undefined) === (column.onUpdateSql === undefined) &&
+    was.check === column.check &&
+    was.type.srid === column.type.srid &&
+    before.checks.length === after.checks.length &&
     before.indexes.length === after.indexes.length;
   return isPlain ? { kind: "widenColumn", column } : together("other");
 }
 
 function indexEffect(kind: "addIndex" | "dropIndex", withIt: Structure, withoutIt: Structure): Effect {
-  const index = withIt.indexes.find((each) => !hasIndex(withoutIt, nameOf(each)));
+  const index = withIt.indexes.find((each) => !isSameIndex(each, indexOf(withoutIt, nameOf(each))));
   if (index === undefined) return { kind: "none" };
   return isUnique(index.kind) ? together("other") : { kind, name: nameOf(index) };
 }

@@ -25,6 +25,8 @@ export interface AlterRequest {
   readonly before: Structure;
   readonly after: Structure;
   readonly changes: readonly Change[];
+  /** The session's time zone, if a new default or partition bound depends on it. */
+  readonly zone?: string;
 }
 
 export type Request =
@@ -73,8 +75,11 @@ export interface JointStatement {
   readonly retires: readonly string[];
 }
 
-/** For each change of an ALTER. `widen`: the target has the new column already, with a narrower type. */
-export type Step = "run" | "skip" | "widen";
+/**
+ * For each change of an ALTER. `widen`: the target has the new column already, with a narrower type.
+ * `replace`: it has another index under the new one's name.
+ */
+export type Step = "run" | "skip" | "widen" | "replace";
 
 export interface Run {
   readonly steps: readonly Step[];
@@ -94,6 +99,11 @@ export interface Group extends TableRef {
   readonly passed: readonly { readonly source: string; readonly statement: string; readonly parts: readonly string[] }[];
   /** The statements that added columns which some shards still lack. */
   readonly additions: readonly { readonly column: string; readonly sql: string }[];
+  /**
+   * What single shards have given the target since the last joint statement. The other shards do not show it: one that repeats their
+   * statements takes the target through forms that they have left behind.
+   */
+  readonly lastRun?: Pick<Structure, "columns" | "indexes"> | undefined;
 }
 
 export interface Rules {

@@ -86,6 +86,10 @@ export class Holds {
     return [...this.#marks].filter(([, mark]) => mark.isHeld === isHeld).map(([key, { cause }]) => [key, cause]);
   }
 
+  isHeld(key: string): boolean {
+    return this.#marks.get(key)?.isHeld === true;
+  }
+
   causeOf(key: string): Cause | undefined {
     return this.#marks.get(key)?.cause;
   }

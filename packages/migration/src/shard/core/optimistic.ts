@@ -6,7 +6,19 @@ import type { ColumnDefinition } from "@skein/mysql";
 import { dmErrors } from "../../errors.ts";
 import type { Effect } from "./change.ts";
 import { type AlterRequest, activeMembers, type Group, isShard, lockId, type Member, type Rules, type Step, shardName } from "./group.ts";
-import { columnOf, fillsAlike, hasIndex, holds, isSameColumn, nameOf, typeText } from "./structure.ts";
+import {
+  columnOf,
+  fillsAlike,
+  hasIndex,
+  holds,
+  indexOf,
+  isSameColumn,
+  isSameIndex,
+  isUnique,
+  nameOf,
+  type Structure,
+  typeText,
+} from "./structure.ts";
 import { type Conflict, remedy, type Verdict, waitFor } from "./verdict.ts";
 
 interface Asking {
@@ -14,6 +26,7 @@ interface Asking {
   readonly member: Member;
   readonly others: readonly Member[];
   readonly rules: Rules;
+  readonly after: Structure;
 }
 
 type Outcome = Step | "together" | (Conflict & { readonly awaited: readonly string[] });
@@ -23,7 +36,7 @@ export function optimisticVerdict(group: Group, member: Member, request: AlterRe
   const others = activeMembers(group).filter((other) => !isShard(other, member));
   const retired = request.changes.flatMap(({ retires }) => retires);
   if (retired.some((name) => columnOf(request.after, name) !== undefined)) return null;
-  const outcomes = request.changes.map(({ sql, effect }) => outcomeOf({ group, member, others, rules }, sql, effect));
+  const outcomes = request.changes.map(({ sql, effect }) => outcomeOf({ group, member, others, rules, after: request.after }, sql, effect));
   if (outcomes.includes("together")) return null;
   const conflict = outcomes.find((outcome) => typeof outcome === "object");
   if (conflict !== undefined) return waitFor(conflict.awaited, conflict);
@@ -45,6 +58,7 @@ function outcomeOf(asking: Asking, sql: string, effect: Effect): Outcome {
     case "dropColumn":
       return isSomeBehind || holdersOf(others, effect.name).length > 0 ? "skip" : "run";
     case "addIndex":
+      return addIndex(asking, effect.name);
     case "dropIndex":
       return others.some(({ structure }) => hasIndex(structure, effect.name)) ? "skip" : "run";
     case "together":
@@ -82,12 +96,34 @@ function addColumn({ group, member, others, rules }: Asking, sql: string, column
   return { error: dmErrors.optimisticLock([id, problem]).with({ workaround }), others: [theirs], awaited };
 }
 
-function widenColumn({ member, others }: Asking, column: ColumnDefinition): Outcome {
+/** A shard that drops an index and adds another of its name finds the old one in the target, which the others still have. */
+function addIndex({ group: { lastRun }, others, after }: Asking, name: string): Outcome {
+  const [theirs] = others.flatMap(({ structure }) => indexOf(structure, name) ?? []);
+  if (theirs === undefined) return "run";
+  const there = (lastRun && indexOf(lastRun, name)) ?? theirs;
+  return isUnique(there.kind) || isSameIndex(there, indexOf(after, name)) ? "skip" : "replace";
+}
+
+function widenColumn({ group: { lastRun }, member, others, after }: Asking, column: ColumnDefinition): Outcome {
   const theirs = holdersOf(others, nameOf(column)).map((holder) => holder.column);
   const was = columnOf(member.structure, nameOf(column));
   // Rows of shards that lack the column must keep getting the default that those shards will add it with.
-  if (theirs.length < others.length && was !== undefined && !fillsAlike(was, column)) return "together";
-  if (theirs.some((other) => isSameColumn(other, column))) return "skip";
-  if (theirs.every((other) => holds(column, other))) return "run";
-  return theirs.some((other) => holds(other, column)) ? "skip" : "together";
+  const hasYetToAdd = ({ structure, dropped }: Member) =>
+    columnOf(structure, nameOf(column)) === undefined && !dropped.includes(nameOf(column));
+  if (others.some(hasYetToAdd) && was !== undefined && !fillsAlike(was, column)) return "together";
+  const there = lastRun && columnOf(lastRun, nameOf(column));
+  const isThere = (there === undefined ? theirs : [there]).some((other) => isSameColumn(other, column));
+  if (isThere && !movesColumns(member.structure, after)) return "skip";
+  const all = theirs.concat(there ?? []);
+  if (all.every((other) => holds(column, other))) return "run";
+  return all.some((other) => holds(other, column)) ? "skip" : "together";
+}
+
+function movesColumns(before: Structure, after: Structure): boolean {
+  const orderIn = (own: Structure, other: Structure) =>
+    own.columns
+      .map(nameOf)
+      .filter((name) => columnOf(other, name) !== undefined)
+      .join();
+  return orderIn(before, after) !== orderIn(after, before);
 }

@@ -1,5 +1,6 @@
 /** Splits logged statements into parts that each concern one shard. The clauses of an ALTER stay together. */
-import { type DdlStatement, splitStatement, statementRenames, type TableName } from "@skein/mysql";
+import { type AlterChange, type DdlStatement, splitStatement, statementRenames, type TableName } from "@skein/mysql";
+import type { Change } from "./change.ts";
 import type { TableRef } from "./group.ts";
 
 export type Part = { readonly statements: readonly DdlStatement[] } & (
@@ -67,11 +68,17 @@ export function withoutMethod(statement: DdlStatement): DdlStatement {
   return { kind: "alterTable", table: statement.table, changes: statement.changes, ...(statement.ignore ? { ignore: true } : {}) };
 }
 
-/** Turns ADD COLUMN into MODIFY COLUMN. */
-export function asModify(statement: DdlStatement): DdlStatement {
-  if (statement.kind !== "alterTable") return statement;
-  const changes = statement.changes.map((change) =>
-    change.kind === "addColumn" ? { kind: "modifyColumn" as const, column: change.column } : change,
-  );
-  return { ...statement, changes };
+/** For a target that has the new column or index already, in another form. */
+export function asRedefinition(statement: DdlStatement, { effect }: Change): DdlStatement {
+  const alter = withoutMethod(statement);
+  if (alter.kind !== "alterTable") return statement;
+  const changes = alter.changes.flatMap((change): AlterChange[] => {
+    if (change.kind === "addColumn") return [{ kind: "modifyColumn", column: change.column }];
+    if (change.kind !== "addIndex" || effect.kind !== "addIndex") return [change];
+    return [
+      { kind: "dropIndex", name: effect.name },
+      { kind: "addIndex", index: { name: effect.name, ...change.index } },
+    ];
+  });
+  return { ...alter, changes };
 }

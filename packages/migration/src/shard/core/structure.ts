@@ -1,5 +1,5 @@
 /** Compares the structures of shards, which may be on servers of different families and versions. */
-import type { ColumnDefinition, IndexPart, TableDefinition } from "@skein/mysql";
+import { type ColumnDefinition, type IndexDefinition, type IndexPart, isSameExpression, type TableDefinition } from "@skein/mysql";
 import { holdsAllValues } from "../../target/core/strictness.ts";
 
 /** Without its name, so that equal shards share one value. */
@@ -11,12 +11,26 @@ export function structureOf({ schema: _schema, name: _name, ...structure }: Tabl
 
 export const nameOf = ({ name }: { readonly name: string }): string => name.toLowerCase();
 
-export function columnOf({ columns }: Structure, name: string): ColumnDefinition | undefined {
+export function columnOf({ columns }: Pick<Structure, "columns">, name: string): ColumnDefinition | undefined {
   return columns.find((column) => nameOf(column) === name);
 }
 
-export function hasIndex({ indexes }: Structure, name: string): boolean {
-  return indexes.some((index) => nameOf(index) === name);
+export function indexOf({ indexes }: Pick<Structure, "indexes">, name: string): IndexDefinition | undefined {
+  return indexes.find((index) => nameOf(index) === name);
+}
+
+export const hasIndex = (structure: Structure, name: string): boolean => indexOf(structure, name) !== undefined;
+
+export function isSameIndex(one: IndexDefinition, other: IndexDefinition | undefined): boolean {
+  const formOf = ({ kind, parts, invisible, comment, options = [] }: IndexDefinition) => {
+    const texts = parts.map(({ column, expression, prefixLength, descending }) => [
+      column?.toLowerCase() ?? expression,
+      prefixLength,
+      descending === true,
+    ]);
+    return JSON.stringify([kind, texts, invisible === true, comment, options]);
+  };
+  return other !== undefined && formOf(one) === formOf(other);
 }
 
 /** Whether a primary or unique key identifies each row. */
@@ -60,11 +74,16 @@ export function holds(wide: ColumnDefinition, narrow: ColumnDefinition): boolean
 
 /** Whether rows that omit the column get the same value. */
 export function fillsAlike(one: ColumnDefinition, other: ColumnDefinition): boolean {
-  return defaultText(one) === defaultText(other);
+  const [own, theirs] = [defaultText(one), defaultText(other)];
+  return own === theirs || ((own.startsWith("(") || theirs.startsWith("(")) && isSameExpression(own, theirs));
 }
 
 export function isSameColumn(one: ColumnDefinition, other: ColumnDefinition): boolean {
-  return typeText(one) === typeText(other) && fillsAlike(one, other) && one.comment === other.comment;
+  const formOf = (column: ColumnDefinition) => {
+    const { name, type, comment, invisible, attributes = [] } = column;
+    return JSON.stringify([name, typeText(column), type.zerofill === true ? type.length : null, comment, invisible === true, attributes]);
+  };
+  return formOf(one) === formOf(other) && fillsAlike(one, other);
 }
 
 /** MySQL quotes numbers and MariaDB does not; they also spell the current time differently. */

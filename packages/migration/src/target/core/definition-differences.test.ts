@@ -1,6 +1,7 @@
 import { parseCreateTable, type ServerFlavor } from "@skein/mysql";
 import { expect, test } from "vitest";
-import { definitionDifferences } from "./definition-differences.ts";
+import { createRouter } from "../../filter/core/router.ts";
+import { crossShardCascades, definitionDifferences, withoutExtracted } from "./definition-differences.ts";
 
 function differences([source, ours]: readonly [ServerFlavor, string], [target, theirs]: readonly [ServerFlavor, string]): string[] {
   const parse = (flavor: ServerFlavor, text: string) => parseCreateTable(`CREATE TABLE t ${text}`, { flavor, schema: "s" });
@@ -107,4 +108,21 @@ test("a column that TiDB cannot hide is a difference", () => {
   expect(definitionDifferences(parse("INVISIBLE"), parse(""), { source: "mysql", target: "tidb" })).toEqual([
     "column b: visibility is INVISIBLE in the source and none in the target",
   ]);
+});
+
+test("a cascading key needs the extracted column that tells the shards' ids apart", () => {
+  const child = (column: string, inKey: string, inForeignKey: string) =>
+    parseCreateTable(
+      `CREATE TABLE c (id INT, p INT ${column}, PRIMARY KEY (id ${inKey}), FOREIGN KEY (p ${inForeignKey}) REFERENCES t (id ${inForeignKey}) ON DELETE CASCADE)`,
+      { flavor: "mysql", schema: "d" },
+    );
+  const extracts = { extractTable: null, extractSchema: { regexp: "(.*)", column: "s" }, extractSource: null };
+  const router = createRouter([{ schemaPattern: "d", tablePattern: "*", targetSchema: "m", targetTable: "", ...extracts }], {
+    caseSensitive: false,
+    sourceId: "a",
+  });
+  const [source, right] = [child("", "", ""), child(", s CHAR", ", s", ", s")];
+  expect(crossShardCascades(source, child(", s CHAR", ", s", ""), router)).toEqual([expect.stringContaining("lacks s")]);
+  for (const target of [right, child(", s CHAR", "", "")]) expect(crossShardCascades(source, target, router)).toEqual([]);
+  expect(definitionDifferences(source, withoutExtracted(right, router.route("d", "c")), { source: "mysql", target: "mysql" })).toEqual([]);
 });

@@ -22,7 +22,9 @@ import {
   unhashedPart,
   unquote,
 } from "@skein/mysql";
-import type { Route } from "../../filter/core/router.ts";
+import type { Route, Router } from "../../filter/core/router.ts";
+import { isCascading } from "../../sync/core/foreign-key-roles.ts";
+import { partitionBounds } from "./partition-bounds.ts";
 import { jsonCheckedColumn } from "./shown-table.ts";
 
 export interface Families {
@@ -69,7 +71,34 @@ export function withoutExtracted(table: TableDefinition, { extracted }: Route): 
   const added = new Set(extracted.map(({ column }) => column.toLowerCase()));
   const isOwn = (column: string | null) => !added.has(column?.toLowerCase() ?? "");
   const indexes = table.indexes.map((index) => ({ ...index, parts: index.parts.filter(({ column }) => isOwn(column)) }));
-  return { ...table, columns: table.columns.filter(({ name }) => isOwn(name)), indexes: indexes.filter(({ parts }) => parts.length > 0) };
+  const foreignKeys = table.foreignKeys.map((key) => ({
+    ...key,
+    columns: key.columns.filter(isOwn),
+    referencedColumns: key.referencedColumns.filter(isOwn),
+  }));
+  return {
+    ...table,
+    columns: table.columns.filter(({ name }) => isOwn(name)),
+    indexes: indexes.filter(({ parts }) => parts.length > 0),
+    foreignKeys,
+  };
+}
+
+/** Where the target's keys need extracted columns, the shards' ids repeat. A cascade by the id alone then hits the rows of all shards. */
+export function crossShardCascades(source: TableDefinition, target: TableDefinition, router: Router): string[] {
+  const extractedOf = (schema: string, table: string) => router.route(schema, table).extracted.map(({ column }) => column.toLowerCase());
+  const keyed = new Set(
+    target.indexes
+      .flatMap(({ kind, parts }) => (kind === "primary" || kind === "unique" ? parts : []))
+      .map(({ column }) => column?.toLowerCase()),
+  );
+  return source.foreignKeys.flatMap((key) => {
+    const needed = extractedOf(key.referencedSchema ?? source.schema, key.referencedTable).filter((column) => keyed.has(column));
+    const isUnchanged = target.foreignKeys.some((other) => keyLabel(other) === keyLabel(key));
+    return needed.length > 0 && isUnchanged && isCascading([key.onDelete, key.onUpdate])
+      ? `foreign key ${key.name} lacks ${needed.join(", ")} in the target, so it also changes the rows of other shards`
+      : [];
+  });
 }
 
 /**
@@ -297,24 +326,8 @@ function indexText(index: IndexDefinition, columns: readonly ColumnDefinition[],
 function partitioningText(partitioning: string, { source, target }: Families): string | undefined {
   if (/^\s*SYSTEM_TIME/i.test(partitioning)) return source === target ? "SYSTEM_TIME" : undefined;
   const method = /^\s*(?:LINEAR )?\w+/.exec(partitioning)?.[0];
-  const names = [...partitioning.matchAll(partitionValues)].map(([, name, relation, list = ""]) => {
-    const values = (list.match(/'(?:[^'\\]|''|\\.)*'|-?\b(?:0x\w+|\d+|NULL)\b/gi) ?? []).map(partitionValue);
-    if (values.length === 0) return name;
-    return relation === "IN" ? `${name} in ${values.toSorted().join()}` : `${name} < ${values.join()}`;
-  });
+  const names = partitionBounds(partitioning).map(({ name, bound }) => `${name} ${bound}`.trim());
   return method && [method.trim(), ...names].join(" ").toLowerCase();
-}
-
-const partitionValues =
-  /\bPARTITION `?([^\s`]+)`? VALUES (IN|LESS THAN) ?(\((?:'(?:[^'\\]|''|\\.)*'|[^'()]|\((?:'(?:[^'\\]|''|\\.)*'|[^'()])*\))*\))?/g;
-
-/** Servers print a date either as it was written or in full, and unusual text in hex or with their own escapes. */
-function partitionValue(literal: string): string {
-  if (/^0x|[^ -~]|[\\?]|.'./.test(literal)) return "some text";
-  if (!/^'\d[-\d :./]*'$/.test(literal)) return literal;
-  const digits = literal.replaceAll(/(?<=[- :/])\d(?!\d)/g, "0$&").replaceAll(/\D/g, "");
-  const [, year, month, day, time = ""] = /^(\d{4})(\d\d)(\d\d)(\d*?)0*$/.exec(digits) ?? [];
-  return year === undefined ? literal : `${year}-${month}-${day} ${time}`.trim();
 }
 
 /** Without the options that name a server's folders or routed tables, and those that Aria adds by a server's setting. */

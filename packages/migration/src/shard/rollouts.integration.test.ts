@@ -1,0 +1,114 @@
+/** An application's migration runs on one shard after the other. In the end the target has the shards' definitions and all their rows. */
+
+import { seededRandom } from "@skein/base";
+import { openConnection } from "@skein/mysql";
+import { type DatabaseServer, startMariadb } from "@skein/servers";
+import { seeds } from "@skein/sim";
+import { afterAll, beforeAll, describe, expect, test } from "vitest";
+import { emptyTableFilter } from "../config/subtask-config.ts";
+import { loadCopyState } from "../copy/copy-store.ts";
+import { createCopyUnit } from "../copy/copy-unit.ts";
+import { endpointOf } from "../endpoint.ts";
+import { comparedWarnings, contents, never, start, synced, world } from "../sync/testing/running-unit.ts";
+import { testSubtask } from "../testing/subtask.ts";
+import { expectSources } from "./task-locks.ts";
+import { rolloutTables, runRandomRollout } from "./testing/random-rollout.ts";
+
+let source: DatabaseServer;
+let target: DatabaseServer;
+beforeAll(async () => {
+  [source, target] = await Promise.all([startMariadb(world), startMariadb(world)]);
+});
+afterAll(() => Promise.all([source, target].map((server) => server[Symbol.asyncDispose]())));
+
+/** `#` stands for the number of the shard. */
+const onShards = (sql: string) => ["1", "2"].map((shard) => `USE s${shard}; ${sql.replaceAll("#", shard)};`).join("");
+
+const parent =
+  "CREATE TABLE t (id INT PRIMARY KEY, a INT DEFAULT 1, b INT, at DATETIME, KEY k (a), KEY ab (a, b)); INSERT t (id) VALUES (#)";
+const cascade = "CONSTRAINT f FOREIGN KEY (p) REFERENCES t (id) ON DELETE CASCADE";
+const alters = (...clauses: string[]) => clauses.map((clause) => `ALTER TABLE t ${clause}`).join(";");
+const ranges = (bound: string) => `(PARTITION p VALUES LESS THAN (${bound}), PARTITION z VALUES LESS THAN MAXVALUE)`;
+
+describe.each(["optimistic", "pessimistic"] as const)("%s", (shardMode) => {
+  /** Returns the warnings of the status. */
+  async function rollOut(tables: string, statements: string | (() => Promise<void>)): Promise<string[]> {
+    await source.sql(`DROP DATABASE IF EXISTS s1; DROP DATABASE IF EXISTS s2; CREATE DATABASE s1; CREATE DATABASE s2; ${onShards(tables)}`);
+    await target.sql("DROP DATABASE IF EXISTS dm_meta; DROP DATABASE IF EXISTS s");
+    const extracts = { extractTable: null, extractSchema: null, extractSource: null };
+    const config = testSubtask(source, target, {
+      mode: "all",
+      shardMode,
+      blockAllowList: { ...emptyTableFilter, doDbs: ["s?", "skein_mark"] },
+      routes: [{ schemaPattern: "s?", tablePattern: "", targetSchema: "s", targetTable: "", ...extracts }],
+    });
+    await expectSources(world, config, [config.sourceId], never);
+    await using copy = createCopyUnit(world, config, { worker: "w1" });
+    await copy.run(never);
+    await (typeof statements === "string" ? source.sql(onShards(statements)) : statements());
+    await using connection = await openConnection(world, endpointOf(config.to), { mode: "bytes" });
+    const running = start(config, "w1", world, await loadCopyState(connection, config, "mariadb"));
+    try {
+      await synced(running, config);
+      await expect.poll(() => running.unit.status(), { timeout: 60_000 }).toMatchObject({ sync: { blocker: null, synced: true } });
+      return (await comparedWarnings(running)).map(({ detail }) => detail);
+    } finally {
+      await running.kill();
+    }
+  }
+
+  test.each([
+    alters("DROP KEY k, ADD KEY k (b, a)"),
+    alters("DROP PRIMARY KEY, ADD PRIMARY KEY (id, a)"),
+    alters("DROP KEY k", "ADD KEY k (b)", "DROP KEY k", "ADD KEY k (at)"),
+    alters("DROP a", "ADD KEY k (b)", "DROP KEY ab", "ADD KEY ab (b, id)"),
+    alters("ADD KEY (at)", "DROP KEY at", "ADD KEY (at, b)"),
+    alters("MODIFY at DATETIME ON UPDATE NOW()", "MODIFY b INT CHECK (b > 0)"),
+    alters("MODIFY at DATETIME FIRST", "MODIFY b INT INVISIBLE", "CHANGE a A INT DEFAULT 1"),
+    alters("ALTER a SET DEFAULT 2", "ALTER a SET DEFAULT 1"),
+    alters("MODIFY b INT COMMENT 'x'", "MODIFY b INT COMMENT 'y'"),
+    alters("ADD c INT DEFAULT (a*2)"),
+    alters("ADD c INT", "ALTER c SET DEFAULT 1, ALTER b SET DEFAULT 4", "DROP b"),
+    `CREATE TABLE _t_new LIKE t; ALTER TABLE _t_new ADD c INT;
+      CREATE TRIGGER pt_osc_s#_t_del AFTER DELETE ON t FOR EACH ROW DELETE FROM _t_new WHERE id = OLD.id;
+      RENAME TABLE t TO _t_old, _t_new TO t; DROP TRIGGER pt_osc_s#_t_del; DROP TABLE _t_old`,
+  ])("no definition differs after %s", async (statements) => {
+    expect(await rollOut(parent, statements)).toEqual([]);
+  });
+
+  test.each([
+    ["is added behind a waiting statement", `ALTER TABLE u CHANGE q p INT; ALTER TABLE u ADD ${cascade}`, "u"],
+    ["is added while its parent waits", `${alters("CHANGE b c INT")}; ALTER TABLE u CHANGE q p INT, ADD ${cascade}`, "u"],
+    [
+      "comes with a new table while its parent waits",
+      `${alters("CHANGE b c INT")}; CREATE TABLE v (id INT PRIMARY KEY, p INT, ${cascade})`,
+      "v",
+    ],
+  ])("a cascade hits the same rows if its key %s", async (_name, statements, child) => {
+    const tables = `${parent}; CREATE TABLE u (id INT PRIMARY KEY, q INT)`;
+    const rows = `INSERT ${child} VALUES (#1, #); DELETE FROM t; INSERT t (id) VALUES (#); INSERT ${child} VALUES (#2, #)`;
+    expect(await rollOut(tables, `${statements}; ${rows}`)).toEqual([]);
+    expect(await target.sql(`SELECT id FROM s.${child} ORDER BY id`)).toEqual([{ id: "12" }, { id: "22" }]);
+  });
+
+  test.each(seeds({ fixed: 3, fresh: 0 }))("generated statements and rows arrive, seed %i", async (seed) => {
+    expect(await rollOut(rolloutTables, () => runRandomRollout(source, seededRandom(seed)))).toEqual([]);
+    for (const table of ["t", "u"]) {
+      const shards = [...(await contents(source, `s1.${table}`)), ...(await contents(source, `s2.${table}`))];
+      expect(shards).not.toEqual([]);
+      expect(await contents(target, `s.${table}`)).toEqual(shards.sort());
+    }
+  });
+
+  const partitioned = (name: string, bound: string) => `CREATE TABLE ${name} (id INT PRIMARY KEY) PARTITION BY RANGE (id) ${ranges(bound)}`;
+  const rotation = alters("DROP PARTITION p", `REORGANIZE PARTITION z INTO ${ranges("UNIX_TIMESTAMP('2020-02-01')")}`, "DROP PARTITION p");
+
+  test.each([
+    [[], partitioned("t", "5"), `SET time_zone = '+01:00'; ${rotation}`],
+    [["different time zones"], partitioned("t", "5"), `SET time_zone = '+0#:00'; ${rotation}`],
+    [["different bounds"], partitioned("t", "#5"), alters("DROP PARTITION p")],
+    [["its rows stay"], parent, `${partitioned("u", "5")}; INSERT u VALUES (#); ALTER TABLE u ADD c INT; ALTER TABLE u DROP PARTITION p`],
+  ])("a dropped partition leaves the warnings %j", async (reasons, tables, statements) => {
+    expect(await rollOut(tables, statements)).toEqual(reasons.map((reason) => expect.stringContaining(reason)));
+  });
+});

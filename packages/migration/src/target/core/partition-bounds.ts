@@ -1,0 +1,31 @@
+/** The values of partitions, in a form that is equal on all servers. */
+
+interface PartitionBound {
+  readonly name: string;
+  /** Empty for MAXVALUE. */
+  readonly bound: string;
+  /** A tracked statement may have an expression where servers print its result. */
+  readonly isLiteral: boolean;
+}
+
+const literals = /'(?:[^'\\]|''|\\.)*'|-?\b(?:0x\w+|\d+|NULL)\b/gi;
+
+export function partitionBounds(partitioning: string): PartitionBound[] {
+  return [...partitioning.matchAll(partitionValues)].map(([, name = "", relation, list = ""]) => {
+    const values = (list.match(literals) ?? []).map(partitionValue);
+    const bound = relation === "IN" ? `in ${values.toSorted().join()}` : `< ${values.join()}`;
+    return { name, bound: values.length === 0 ? "" : bound, isLiteral: /^\([\s(),]*$/.test(list.replaceAll(literals, "")) };
+  });
+}
+
+const partitionValues =
+  /\bPARTITION `?([^\s`]+)`? VALUES (IN|LESS THAN) ?(\((?:'(?:[^'\\]|''|\\.)*'|[^'()]|\((?:'(?:[^'\\]|''|\\.)*'|[^'()])*\))*\))?/g;
+
+/** Servers print a date either as it was written or in full, and unusual text in hex or with their own escapes. */
+function partitionValue(literal: string): string {
+  if (/^0x|[^ -~]|[\\?]|.'./.test(literal)) return "some text";
+  if (!/^'\d[-\d :./]*'$/.test(literal)) return literal;
+  const digits = literal.replaceAll(/(?<=[- :/])\d(?!\d)/g, "0$&").replaceAll(/\D/g, "");
+  const [, year, month, day, time = ""] = /^(\d{4})(\d\d)(\d\d)(\d*?)0*$/.exec(digits) ?? [];
+  return year === undefined ? literal : `${year}-${month}-${day} ${time}`.trim();
+}
