@@ -127,9 +127,11 @@ test("over and back, neither direction repeats the other's changes", async () =>
   expect(await dmctl("resume-task t")).toContain("would overwrite the side in use");
   expect(await dmctl("query-status t --why")).toMatch(/this direction rests\n.*`dmctl cutover t --back`/);
   expect(await dmctl("cutover t-back", "true")).toContain("is the way back of task t: use `cutover t --back`");
-  await target.sql("CREATE DATABASE shop; CREATE TABLE shop.late (id INT PRIMARY KEY)");
-  expect(await dmctl("cutover t --back --dry-run")).toContain("so move them yourself: shop.");
-  await target.sql("DROP DATABASE shop");
+  await target.sql("CREATE DATABASE shop; CREATE TABLE shop.late (id INT PRIMARY KEY); CREATE TABLE store.stocks (id INT)");
+  expect(await dmctl("cutover t --back --dry-run")).toMatch(
+    /nor compares these tables: `store`.`stocks`\..*so move them yourself: shop\./s,
+  );
+  await target.sql("DROP TABLE store.stocks; DROP DATABASE shop");
   expect(await dmctl("cutover t --back", "true")).toMatch(new RegExp(`New side: ${source.host}:${source.port}.*Verdict: equal`, "s"));
   expect(await dmctl("query-status t-back --why")).toMatch(/this direction rests\n.*`dmctl cutover t`/);
   expect(await readOnly()).toEqual([false, true]);

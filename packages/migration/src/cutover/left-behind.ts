@@ -1,5 +1,7 @@
-/** Warns about views, triggers, routines and events, which a task does not migrate. */
-import type { Pairing, TablePlace } from "../compare/catalog.ts";
+/** Warns about views, triggers, routines and events, which a task does not migrate, and about tables that it leaves out. */
+
+import { listTables, type Pairing, type TablePlace } from "../compare/catalog.ts";
+import { nameOf } from "../compare/core/compared-table.ts";
 import type { Server, Servers } from "../compare/servers.ts";
 import { textOf } from "../target/core/meta-tables.ts";
 import { hiddenKinds } from "./core/privileges.ts";
@@ -29,6 +31,8 @@ export async function describeLeftBehind(
     const missing = [...own].filter((name) => !there.includes(name)).toSorted();
     if (missing.length > 0) lines.push(`Warning: the new side lacks these ${kind}: ${shown(missing)}.`);
   }
+  const others = (await Promise.all(servers.sources.map((source) => tablesNextTo(tables, source, signal)))).flat();
+  if (others.length > 0) lines.push(`Warning: the task neither replicates nor compares these tables: ${shown(others)}.`);
   for (const account of accounts) {
     const hidden = hiddenKinds(account, account.schemas).join(", ");
     if (hidden !== "") lines.push(`Warning: the account of source ${account.sourceId} may not see all ${hidden}. Check them yourself.`);
@@ -47,4 +51,10 @@ async function namesNextTo(tables: readonly TablePlace[], { index, pool }: Serve
   const schemas = new Set(tables.filter(({ server }) => server === index).map(({ schema }) => schema));
   const { rows } = await pool.query(sql, signal);
   return rows.filter(([schema]) => schemas.has(textOf(schema ?? ""))).map(([, name]) => textOf(name ?? ""));
+}
+
+async function tablesNextTo(tables: readonly TablePlace[], source: Server, signal: AbortSignal): Promise<string[]> {
+  const own = tables.filter(({ server }) => server === source.index);
+  const [schemas, migrated] = [new Set(own.map(({ schema }) => schema)), new Set(own.map(nameOf))];
+  return (await listTables(source, signal)).filter((table) => schemas.has(table.schema) && !migrated.has(nameOf(table))).map(nameOf);
 }

@@ -17,6 +17,7 @@ import { selectionOf } from "../filter/core/table-selection.ts";
 import { sourcesOfTask, workerOf } from "../master/core/scheduler.ts";
 import { probeSource } from "../master/source-setup.ts";
 import { sourcesOf, subtasksOf } from "../master/stored-configs.ts";
+import { type NameFolding, nameFolding, readServerDefaults } from "../sync/server-defaults.ts";
 import { createMetaSchema, textOf } from "../target/core/meta-tables.ts";
 import { lackingForSchemaChanges, lackingForWayBack } from "./core/privileges.ts";
 import { backSourceId, backSuffix, reverseSubtask, whyIrreversible } from "./core/reverse-task.ts";
@@ -99,6 +100,7 @@ export async function prepareWayBack(run: RunContext, pairings: readonly Pairing
     if (!(error instanceof MysqlServerError)) throw error;
     throw dmErrors.noWayBack([`the old side's account cannot create ${forward.metaSchema} while the server is read-only`], error);
   }
+  const defaults = await newSideDefaults(run, signal);
   const config = request.back
     ? forward
     : reverseSubtask(
@@ -106,7 +108,8 @@ export async function prepareWayBack(run: RunContext, pairings: readonly Pairing
         pairings,
         await listTables(servers.target, signal),
         await listTables(servers.at(0), signal, { withViews: true }),
-        await migratedDatabases(run, forward, signal),
+        await migratedDatabases(run, forward, nameFolding(defaults), signal),
+        defaults.lowerCaseTableNames !== 0,
       );
   const { file, offset, gtids } = await logEnd(servers.target, signal, true);
   const binlogGtid = sourcesOf(run.leader.state).get(config.sourceId)?.enableGtid === true ? gtids : "";
@@ -115,7 +118,17 @@ export async function prepareWayBack(run: RunContext, pairings: readonly Pairing
   return subtaskToToml({ ...config, mode: "incremental", until: undefined, meta, syncer: { ...config.syncer, safeMode: false } });
 }
 
-async function migratedDatabases({ servers }: RunContext, forward: SubtaskConfig, signal: AbortSignal): Promise<[string, string][]> {
+async function newSideDefaults({ servers }: RunContext, signal: AbortSignal) {
+  using lease = await servers.target.pool.acquire(signal);
+  return await readServerDefaults(lease.connection, signal);
+}
+
+async function migratedDatabases(
+  { servers }: RunContext,
+  forward: SubtaskConfig,
+  fold: NameFolding,
+  signal: AbortSignal,
+): Promise<[string, string][]> {
   const { filter, router } = selectionOf(forward);
   const [old = [], now = []] = await Promise.all(
     [servers.at(0), servers.target].map(async ({ pool }) => {
@@ -125,8 +138,8 @@ async function migratedDatabases({ servers }: RunContext, forward: SubtaskConfig
   );
   return old
     .filter((schema) => !isSystemSchema(schema) && filter.schemaAllowed(schema))
-    .map((schema): [string, string] => [router.routeSchema(schema), schema])
-    .filter((names) => now.includes(names[0]) && !names.includes(forward.metaSchema));
+    .map((schema): [string, string] => [fold(router.routeSchema(schema)), schema])
+    .filter((names) => now.some((schema) => fold(schema) === names[0]) && !names.includes(forward.metaSchema));
 }
 
 /** Safe to repeat: a subtask that has been started keeps its checkpoint. */

@@ -18,3 +18,12 @@ test("the way back covers a migrated database that has no tables yet", () => {
   expect([filter.tableAllowed("store", "later"), filter.tableAllowed("other", "later")]).toEqual([true, false]);
   expect(router.route("store", "later")).toMatchObject({ schema: "shop", table: "later" });
 });
+
+test("the way back restores the capitals that the new side has dropped", () => {
+  const old = { server: 0, schema: "Shop", name: "User" };
+  const pairings = [{ id: "`Shop`.`User`", sources: [old], target: { ...old, server: 1 } } as unknown as Pairing];
+  const [inTarget, inSource] = [[{ server: 1, schema: "shop", name: "user" }], [old, { ...old, name: "Log" }]];
+  const { filter, router } = selectionOf(reverseSubtask({ name: "t" } as SubtaskConfig, pairings, inTarget, inSource, [], true));
+  expect(["user", "log"].filter((name) => filter.tableAllowed("shop", name))).toEqual(["user"]);
+  expect(router.route("shop", "user")).toMatchObject({ schema: "Shop", table: "User" });
+});

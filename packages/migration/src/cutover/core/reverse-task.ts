@@ -25,6 +25,7 @@ export function whyIrreversible(sourceCount: number, pairings: readonly Pairing[
  * Covers the migrated tables, and those that will be created next to them under names that neither side has yet.
  *
  * @param databases the migrated ones that both sides have, by their names on the new side and on the old one
+ * @param ignoresCase the new side does, so it may list and log a name in another case than the old side's
  */
 export function reverseSubtask(
   forward: SubtaskConfig,
@@ -32,19 +33,23 @@ export function reverseSubtask(
   inTarget: readonly TablePlace[],
   inSource: readonly TablePlace[],
   databases: readonly (readonly [now: string, old: string])[],
+  ignoresCase = false,
 ): SubtaskConfig {
-  const pairs = pairings.flatMap(({ sources, target }) => sources.map((source) => ({ from: target, to: source })));
+  const fold = (name: string) => (ignoresCase ? name.toLowerCase() : name);
+  const pairs = pairings.flatMap(({ sources, target }) =>
+    sources.map((source) => ({ from: { schema: fold(target.schema), name: fold(target.name) }, to: source })),
+  );
   const withoutTables = databases.filter(([, old]) => !pairs.some(({ to }) => to.schema === old));
   const schemas = new Map([...withoutTables, ...pairs.map(({ from, to }) => [from.schema, to.schema] as const)]);
-  const migrated = new Set(pairings.map(({ id }) => id));
+  const migrated = new Set(pairings.map(({ id }) => fold(id)));
   // Creating such a table on the new side must not drop or change the old side's, which may be the only one with its rows.
   const taken = [...schemas].flatMap(([from, to]) =>
     inSource.filter(({ schema }) => schema === to).map(({ name }) => ({ schema: from, name })),
   );
   const present = new Map([...inTarget, ...taken].map((table) => [nameOf(table), table]));
-  const foreign = [...present.values()].filter((table) => schemas.has(table.schema) && !migrated.has(nameOf(table)));
+  const foreign = [...present.values()].filter((table) => schemas.has(fold(table.schema)) && !migrated.has(fold(nameOf(table))));
   const renamed = pairs.filter(({ from, to }) => from.name !== to.name || schemas.get(from.schema) !== to.schema);
-  const own = { caseSensitive: true, filters: [] };
+  const own = { caseSensitive: !ignoresCase, filters: [] };
   return {
     ...forward,
     ...own,
