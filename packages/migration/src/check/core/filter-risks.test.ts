@@ -66,3 +66,16 @@ test("partitions are emptied in spite of a filter for their table", () => {
   expect(risks("(id int)", ["c: truncate table"])).toEqual([]);
   expect(risks("(id int) PARTITION BY LIST (id) (PARTITION p VALUES IN (1))", ["c: drop table"])).toHaveLength(1);
 });
+
+test.each([
+  ["Do", [], "^ALTER TABLE", ["name no change of rows"]],
+  ["Do", ["all dml", "all ddl"], "^ALTER TABLE", []],
+  ["Ignore", [], "^DELETE FROM", ["never matches the deletes"]],
+  ["Ignore", ["delete"], "^DELETE FROM", []],
+  ["Ignore", [], ".*", []],
+] as const)("%s with the events %j and the pattern %s: %j", (action, events, pattern, gaps) => {
+  const filters = [{ schemaPattern: "d", tablePattern: "", events, sqlPatterns: [pattern], action }];
+  const table = parseCreateTable("CREATE TABLE c (id int PRIMARY KEY)", { flavor: "mysql", schema: "d" });
+  const found = createFilterRisks({ filters, expressionFilters: [], caseSensitive: false }, () => true)(table, null, false);
+  expect(found).toMatchObject(gaps.map((gap) => ({ detail: expect.stringContaining(gap) })));
+});

@@ -11,7 +11,10 @@ import type { PlaceName } from "../../sync/core/written-statement.ts";
 export type FilterRisks = (source: TableDefinition, existing: TableDefinition | null, logsCascades: boolean) => CodedError[];
 
 type Filters = Pick<SubtaskConfig, "filters" | "expressionFilters" | "caseSensitive">;
-type Change = "insert" | "update" | "delete";
+type Change = (typeof changes)[number];
+
+const changes = ["insert", "update", "delete"] as const;
+const verbs = { insert: "INSERT INTO", update: "UPDATE", delete: "DELETE FROM" };
 
 /** The servers find only text that has as many bytes as the text they look for. */
 const searches = /\b(?:INSTR|LOCATE|POSITION)\s*\(/i;
@@ -62,6 +65,21 @@ export function createFilterRisks(config: Filters, isMigrated: (schema: string, 
     heldBack(source, "insert") !== "none" && source.indexes.filter(isUnique).length > 1 && heldBack(source, "delete") !== "all"
       ? ["its inserts are filtered, so a REPLACE that the source logs as a delete and an insert only deletes the row"]
       : [];
+  const explicit = createEventFilter(
+    config.filters.filter(({ action }) => action !== "Do"),
+    config,
+  );
+  const ruleGaps = ({ schema, name }: PlaceName) => {
+    const passing = (filter: EventFilter) => changes.filter((eventType) => filter.decide({ schema, table: name, eventType }) === "do");
+    if (passing(events).length === 0 && passing(explicit).length > 0)
+      return ['its Do rules name no change of rows, so all are ignored; add "all dml"'];
+    return passing(events)
+      .filter(
+        (change) =>
+          events.ignoresText(schema, name, `${verbs[change]} ${name} `) && !events.ignoresText(schema, name, `ALTER TABLE ${name} `),
+      )
+      .map((change) => `an sql-pattern never matches the ${change}s of a row binlog; name "${change}" in events`);
+  };
   const searchGaps = (source: TableDefinition) =>
     rowRules(source)
       .filter((rule) =>
@@ -79,6 +97,7 @@ export function createFilterRisks(config: Filters, isMigrated: (schema: string, 
         ...keyGaps(source),
         ...uniqueGaps(source, existing ?? source),
         ...replaceGaps(source),
+        ...ruleGaps(source),
         ...searchGaps(source),
       ]),
     ].map((gap) => dmErrors.filterGap([quoteTable(source.schema, source.name), gap]));
