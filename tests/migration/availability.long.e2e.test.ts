@@ -137,7 +137,7 @@ test.each([3, 20])("%i sources have one writer each while their workers freeze, 
         const { sources } = (await ask(master, "QueryStatus")) as unknown as QueryStatusListMessage;
         return sources.every(
           ({ sourceStatus, subTaskStatus: [task] }) =>
-            task?.stage === "Running" && task.unit === "Sync" && task.name === sourceStatus?.source,
+            task?.stage === "Running" && Boolean(task.sync?.["syncerBinlog"]) && task.name === sourceStatus?.source,
         );
       },
       patienceMs,

@@ -21,8 +21,10 @@ export async function recordCommits(target: SqlSession, sources: readonly string
     await target.query(`CREATE TRIGGER dm_meta.${id}_taken AFTER UPDATE ON dm_meta.${id}_fence FOR EACH ROW ${log("take-over", "NEW.epoch")};
       ${log("take-over", `(SELECT epoch FROM dm_meta.${id}_fence)`)};
       CREATE TRIGGER ${id}.written AFTER INSERT ON ${id}.bag FOR EACH ROW ${write}`);
-    for (const event of ["INSERT", "UPDATE"])
-      await target.query(`CREATE TRIGGER dm_meta.${id}_${event} AFTER ${event} ON dm_meta.${id}_syncer_checkpoint FOR EACH ROW ${write}`);
+    // MariaDB leaves a transaction out of its registry if it ends with an upsert that reaches no versioned table.
+    for (const table of ["syncer_checkpoint", "commit_mark"])
+      for (const event of ["INSERT", "UPDATE"])
+        await target.query(`CREATE TRIGGER dm_meta.${id}_${table}_${event} AFTER ${event} ON dm_meta.${id}_${table} FOR EACH ROW ${write}`);
   }
   return async () => {
     const rows = await target.query(`SELECT DISTINCT commit_id, source, kind, epoch
