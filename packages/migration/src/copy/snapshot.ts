@@ -136,7 +136,7 @@ async function letSavepointsUnlock(connection: Connection, signal: AbortSignal):
 async function beginTogether(connections: readonly Connection[], signal: AbortSignal): Promise<Position | null> {
   for (let tries = 1; tries <= togetherTriesMax; tries++) {
     await Promise.all(connections.map((connection) => connection.execute(beginSnapshot, signal)));
-    const places = await Promise.all(connections.map((connection) => snapshotPlace(connection, signal)));
+    const places = await Array.fromAsync(connections, (connection) => snapshotPlace(connection, signal)); // in turn: readings disturb each other
     const [first] = places;
     if (places.every((place) => place?.file === first?.file && place?.offset === first?.offset)) {
       const connection = connections[0] as Connection;

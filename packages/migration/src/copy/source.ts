@@ -1,5 +1,6 @@
 /** The source as the copy sees it: sessions, watermark positions, and structures. */
 
+import { isDeepStrictEqual } from "node:util";
 import type { World } from "@skein/base";
 import {
   type Connection,
@@ -47,6 +48,8 @@ export function sourceTable(schema: string, table: string): string {
 
 /** Snapshot attempts on a busy source before making it scan its binlog for the GTIDs. */
 const quietSnapshotsMax = 5;
+const agreeingReadings = 4;
+const readingsMax = 100;
 /** Writers queue behind a waiting lock, so it times out quickly. */
 export const lockWaitSeconds = 20;
 
@@ -70,10 +73,12 @@ async function positionOfSnapshot(connection: Connection, signal: AbortSignal): 
   for (let tries = 1; ; tries++) {
     await connection.execute("START TRANSACTION WITH CONSISTENT SNAPSHOT", signal);
     try {
+      // The GTIDs are at hand only until the next commit, so the place is confirmed afterwards.
+      const shown = await shownPlace(connection, signal);
+      const gtidSet = shown && (await mariadbGtidsAtEnd(connection, shown, signal));
       const place = await snapshotPlace(connection, signal);
       if (place === null) return null;
-      const gtidSet = await mariadbGtidsAtEnd(connection, place, signal);
-      if (gtidSet !== null) return { ...place, gtidSet };
+      if (gtidSet !== null && isDeepStrictEqual(shown, place)) return { ...place, gtidSet };
       if (tries === quietSnapshotsMax) return { ...place, gtidSet: await mariadbGtidsByReading(connection, place, signal) };
     } finally {
       if (connection.isOpen) await connection.execute("ROLLBACK", signal);
@@ -123,8 +128,21 @@ export async function snapshotPosition(connection: Connection, signal: AbortSign
   return { ...place, gtidSet };
 }
 
-/** MariaDB: file and offset alone, without the GTIDs. */
+/**
+ * MariaDB: file and offset alone, without the GTIDs. The server passes them through variables that all sessions share, so a reading can be
+ * that of another session's SHOW STATUS.
+ */
 export async function snapshotPlace(connection: Connection, signal: AbortSignal): Promise<Omit<Position, "gtidSet"> | null> {
+  const readings: Awaited<ReturnType<typeof shownPlace>>[] = [];
+  while (readings.length < readingsMax) {
+    const place = await shownPlace(connection, signal);
+    readings.push(place);
+    if (readings.slice(-agreeingReadings).filter((each) => isDeepStrictEqual(each, place)).length === agreeingReadings) return place;
+  }
+  throw dmErrors.dumpRun(["the source keeps reporting other positions for one snapshot; pause whatever runs SHOW STATUS in a loop"]);
+}
+
+async function shownPlace(connection: Connection, signal: AbortSignal): Promise<Omit<Position, "gtidSet"> | null> {
   const { rows } = await connection.query("SHOW STATUS LIKE 'binlog_snapshot_%'", signal);
   const status = new Map(rows.map(([name, value]) => [(name ?? "").toLowerCase(), value ?? ""]));
   const file = status.get("binlog_snapshot_file") ?? "";

@@ -3,7 +3,7 @@ import { type Connection, openConnection } from "@skein/mysql";
 import { type DatabaseServer, startMariadb, startMysql } from "@skein/servers";
 import { afterAll, beforeAll, describe, expect, test } from "vitest";
 import { openSnapshot } from "./snapshot.ts";
-import { lowWatermark, openSource } from "./source.ts";
+import { lowWatermark, openSource, snapshotPlace } from "./source.ts";
 import { endpoint, never, subtask, world } from "./testing/fixture.ts";
 
 const visible = async (connection: Connection, id: number) =>
@@ -76,4 +76,18 @@ describe.each([
     );
     expect(await visible(snapshot.connections[0] as Connection, 3)).toBe(true);
   });
+});
+
+test("each snapshot of MariaDB gets its own position while other sessions ask for theirs", async () => {
+  await using server = await startMariadb(world, { settings: { "log-bin": "mysql-bin" } });
+  await using stack = new AsyncDisposableStack();
+  const sessions = await Array.fromAsync([1, 2, 3], async (number) => {
+    await server.sql(`CREATE DATABASE d${number}`);
+    const connection = stack.use(await openSource(world, subtask(server, server).from, never));
+    await connection.execute("START TRANSACTION WITH CONSISTENT SNAPSHOT");
+    return { connection, own: await snapshotPlace(connection, never) };
+  });
+  expect(new Set(sessions.map(({ own }) => own?.offset)).size).toBe(3);
+  for (let round = 0; round < 500; round++)
+    expect(await Promise.all(sessions.map(({ connection }) => snapshotPlace(connection, never)))).toEqual(sessions.map(({ own }) => own));
 });
