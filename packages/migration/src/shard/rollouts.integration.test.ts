@@ -65,6 +65,7 @@ describe.each(["optimistic", "pessimistic"] as const)("%s", (shardMode) => {
     alters("ADD KEY (at)", "DROP KEY at", "ADD KEY (at, b)"),
     alters("MODIFY at DATETIME ON UPDATE NOW()", "MODIFY b INT CHECK (b > 0)"),
     alters("MODIFY at DATETIME FIRST", "MODIFY b INT INVISIBLE", "CHANGE a A INT DEFAULT 1"),
+    alters("ALTER b SET DEFAULT 14", "DROP b"),
     alters("ALTER a SET DEFAULT 2", "ALTER a SET DEFAULT 1"),
     alters("MODIFY b INT COMMENT 'x'", "MODIFY b INT COMMENT 'y'"),
     alters("ADD c INT DEFAULT (a*2)"),
@@ -77,6 +78,11 @@ describe.each(["optimistic", "pessimistic"] as const)("%s", (shardMode) => {
   });
 
   test.each([
+    [
+      "is older than several joint statements",
+      `${alters("ADD c INT")}; ALTER TABLE u CHANGE q p INT, ADD ${cascade}; ALTER TABLE u COMMENT 'a'; ALTER TABLE u COMMENT 'b'`,
+      "u",
+    ],
     ["is added behind a waiting statement", `ALTER TABLE u CHANGE q p INT; ALTER TABLE u ADD ${cascade}`, "u"],
     ["is added while its parent waits", `${alters("CHANGE b c INT")}; ALTER TABLE u CHANGE q p INT, ADD ${cascade}`, "u"],
     [

@@ -10,7 +10,7 @@ import {
   type TableDefinition,
   type TableMap,
 } from "@skein/mysql";
-import type { Router } from "../filter/core/router.ts";
+import { type Router, withSourceKeys } from "../filter/core/router.ts";
 import type { Member, TableRef } from "../shard/core/group.ts";
 import { signatureOf, structureOf } from "../shard/core/structure.ts";
 import { tableText } from "../target/core/shown-table.ts";
@@ -76,7 +76,7 @@ export class PastStructures {
     const place = { schema, name: table };
     const { present, target: there } = await this.#candidates(place, place, false, signal);
     if (there === null || present === null) return null;
-    const target = withSourceJson(there, present.columns);
+    const target = withSourceKeys(withSourceJson(there, present.columns), this.#options.router, present);
     if (signatureOf(structureOf(target)) === signatureOf(structureOf(present)) && columnNames(target) === columnNames(present))
       return target;
     const changed = (await this.#options.pending.list(signal)).flatMap(statementTables);

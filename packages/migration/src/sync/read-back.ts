@@ -13,7 +13,7 @@ import {
   type TrackedChange,
   withDefaultSchema,
 } from "@skein/mysql";
-import type { Router } from "../filter/core/router.ts";
+import { type Router, withSourceKeys } from "../filter/core/router.ts";
 import type { Target } from "../target/target.ts";
 import { nullWhenClosed } from "../target/target-errors.ts";
 import { defaultValue } from "./core/column-defaults.ts";
@@ -91,7 +91,8 @@ export class ReadBack {
     for (const { place, tracked, there } of found) {
       const { schema, name } = place;
       if (there !== null) {
-        const table = knowsNames ? withSourceNames(there, tracker.table(schema, name) ?? there) : there;
+        const keyed = this.#withSourceKeys(there);
+        const table = knowsNames ? withSourceNames(keyed, tracker.table(schema, name) ?? keyed) : keyed;
         tracker.setTable(table);
         changes.push(tracked === undefined ? { kind: "tableCreated", table } : { kind: "tableAltered", table, before: tracked });
       } else if (tracked !== undefined) {
@@ -133,29 +134,30 @@ export class ReadBack {
     }
   }
 
-  /** Under the source's names, without the columns that the route adds. */
+  /** Under the source's name, without the columns that the route adds. */
   async #fromTarget({ schema, name }: PlaceName, signal: AbortSignal): Promise<TableDefinition | null> {
-    const { router, tables, tracker } = this.#options;
+    const { router, tables } = this.#options;
     const route = router.route(schema, name);
     const target = await tables.targetDefinition(route.schema, route.table, signal).catch(nullWhenClosed);
     if (target === null) return null;
     const added = new Set(route.extracted.map(({ column }) => column.toLowerCase()));
-    const foreignKeys = target.foreignKeys.map((key) => {
-      const parent = tracker.schemas().flatMap((one) => tracker.tables(one.name));
-      const source = parent.find((table) => {
-        const to = router.route(table.schema, table.name);
-        return to.schema === (key.referencedSchema ?? target.schema) && to.table === key.referencedTable;
-      });
-      if (source === undefined) return key;
-      return { ...key, referencedSchema: source.schema === schema ? null : source.schema, referencedTable: source.name };
-    });
     return {
       ...target,
       schema,
       name,
       columns: target.columns.filter((column) => !added.has(column.name.toLowerCase())),
-      foreignKeys,
     };
+  }
+
+  #withSourceKeys(table: TableDefinition): TableDefinition {
+    const { router, tracker } = this.#options;
+    if (table.foreignKeys.length === 0) return table;
+    return withSourceKeys(
+      table,
+      router,
+      tracker.table(table.schema, table.name),
+      tracker.schemas().flatMap(({ name }) => tracker.tables(name)),
+    );
   }
 }
 

@@ -93,6 +93,32 @@ export function createRouter(rules: readonly RouteRule[], options: { readonly ca
   };
 }
 
+/**
+ * The reverse of `withRoutedKeys`, for a table that has its name from the source and its keys from the target. Many shards may be routed
+ * to a parent, so those that `known` references come first, and then the one next to the table.
+ */
+export function withSourceKeys(
+  table: TableDefinition,
+  router: Router,
+  known: TableDefinition | undefined,
+  others: readonly TableDefinition[] = [],
+): TableDefinition {
+  const { schema } = table;
+  const home = router.route(schema, table.name).schema;
+  const parents = (known?.foreignKeys ?? []).map((key) => ({ schema: key.referencedSchema ?? schema, name: key.referencedTable }));
+  const foreignKeys = table.foreignKeys.map((key) => {
+    const candidates = [...parents, ...others.filter((other) => other.schema === schema), { schema, name: key.referencedTable }, ...others];
+    const parent = candidates.find((each) => {
+      const to = router.route(each.schema, each.name);
+      return to.schema === (key.referencedSchema ?? home) && to.table === key.referencedTable;
+    });
+    return parent === undefined
+      ? key
+      : { ...key, referencedSchema: parent.schema === schema ? null : parent.schema, referencedTable: parent.name };
+  });
+  return { ...table, foreignKeys };
+}
+
 /** Points a source table's foreign keys at their parents' names in the target. */
 export function withRoutedKeys(table: TableDefinition, router: Router): TableDefinition {
   const foreignKeys = table.foreignKeys.map((key) => {
