@@ -114,6 +114,16 @@ test("a failed hook leaves the source read-only until the cutover is aborted", a
   expect(await readOnly()).toEqual([false, false]);
 });
 
+test("a repeated cutover starts again if the application has gone on with the old side", async () => {
+  const { source, target, dmctl, readOnly } = migration;
+  await dmctl("cutover t", "false");
+  await source.sql("SET GLOBAL read_only = OFF; INSERT INTO shop.log VALUES (0, 'meanwhile')");
+  expect(await dmctl("cutover t", "false")).toMatch(/starting again.*tables are equal.*the hook failed/s);
+  expect(await readOnly()).toEqual([true, false]);
+  expect(await target.sql("SELECT n FROM store.log WHERE n = 0")).toHaveLength(1);
+  expect(await dmctl("cutover t --abort")).toContain("Verdict: aborted");
+});
+
 test("over and back, neither direction repeats the other's changes", async () => {
   const { source, target, dmctl, readOnly, untilEqual } = migration;
   await source.sql("CREATE EVENT shop.daily ON SCHEDULE EVERY 1 DAY DO DO 0; CREATE VIEW shop.stocks AS SELECT id FROM shop.item");

@@ -16,7 +16,7 @@ import { countPrepared, isReadOnly, roleOf, setReadOnly } from "./read-only.ts";
 import { type CutoverRecord, describeRecord } from "./record.ts";
 import type { RunContext } from "./run-context.ts";
 import { sayWarnings } from "./say-warnings.ts";
-import { undo } from "./undo.ts";
+import { isOldSideWritable, staysOnOldSide, undo } from "./undo.ts";
 import { addBackSource, checkWayBack, prepareWayBack, removeUnusedBackSource } from "./way-back.ts";
 
 const usualTimeoutMs = 300_000;
@@ -38,6 +38,9 @@ export async function switchOver(run: RunContext, signal: AbortSignal): Promise<
     // What was compared is lost with the earlier run, and the application should not wait for a full comparison.
     say("An earlier cutover was interrupted before the switch. Undoing it and starting again.");
     await undo(run);
+  } else if (record.value?.phase === "hook" && (await staysOnOldSide(run, record.value, signal))) {
+    say("The old side has been made writable or written since the interrupted cutover. Undoing it and starting again.");
+    await undo(run);
   }
   const found = record.value;
   if (found === null || (found.phase === "done" && found.back !== request.back)) await reachHook(run, signal);
@@ -45,6 +48,9 @@ export async function switchOver(run: RunContext, signal: AbortSignal): Promise<
   else if (found.phase === "hook" && found.hasHook && !request.hasHook)
     throw dmErrors.cutoverState([request.task, "is waiting for its hook: pass --hook again, or `--hook true` if it has done its work"]);
   else say(found.phase === "done" ? `Task ${request.task} ${describeRecord(found)}.` : "Continuing an interrupted cutover.");
+  // The old side of a finished cutover may be gone.
+  if (record.value === found && (await isOldSideWritable(run, signal).catch(() => false)))
+    say("Warning: the old side is writable again. What is written there does not reach the new side.");
   if (record.value?.phase === "hook" && record.value.unfreezesTarget) {
     await setReadOnly(run.servers.target, "of the new side", "OFF", signal);
     say("The new side is writable again.");

@@ -1,7 +1,7 @@
 /** Returns to the state before a cutover that has not finished. */
 import { openTaskComparison } from "../compare/task-comparison.ts";
 import { dmErrors } from "../errors.ts";
-import { setReadOnly } from "./read-only.ts";
+import { isReadOnly, setReadOnly } from "./read-only.ts";
 import { type CutoverRecord, describeRecord } from "./record.ts";
 import type { RunContext } from "./run-context.ts";
 
@@ -10,7 +10,11 @@ const undoMsMax = 60_000;
 export async function abort(run: RunContext, signal: AbortSignal): Promise<void> {
   const record = run.record.value;
   if (record?.phase === "finishing" || record?.phase === "done") throw dmErrors.cutoverState([run.request.task, describeRecord(record)]);
-  if (record?.phase === "hook") await checkTargetUnused(run, record, signal);
+  const written = record?.phase === "hook" ? await writtenOnNewSide(run, record, signal) : [];
+  if (written.length > 0) {
+    const state = `cannot be aborted, because the new side has already been written (${written.join(", ")}): finish the cutover first`;
+    throw dmErrors.cutoverState([run.request.task, state]);
+  }
   await undo(run);
   run.progress.verdict = "aborted";
 }
@@ -39,16 +43,25 @@ export async function undo({ record: store, task, servers, leader, questions, sa
 }
 
 /** A hook that failed halfway may have moved some writers already. */
-async function checkTargetUnused({ task, servers, request }: RunContext, { equalAt }: CutoverRecord, signal: AbortSignal): Promise<void> {
+async function writtenOnNewSide({ task, servers }: RunContext, { equalAt }: CutoverRecord, signal: AbortSignal): Promise<string[]> {
   const live = await openTaskComparison(task, servers, equalAt, signal);
   const targetMark = equalAt[servers.target.index];
-  let written: string[];
-  if (targetMark === undefined) {
-    for (const { ledger } of live.tables.values()) ledger.needsScan = true;
-    await live.check(signal);
-    written = live.open.map(({ pairing }) => pairing.id);
-  } else written = (await live.changesSince((await live.ends(signal)).with(servers.target.index, targetMark), signal)).tables;
-  if (written.length === 0) return;
-  const state = `cannot be aborted, because the new side has already been written (${written.join(", ")}): finish the cutover first`;
-  throw dmErrors.cutoverState([request.task, state]);
+  if (targetMark !== undefined)
+    return (await live.changesSince((await live.ends(signal)).with(servers.target.index, targetMark), signal)).tables;
+  for (const { ledger } of live.tables.values()) ledger.needsScan = true;
+  await live.check(signal);
+  return live.open.map(({ pairing }) => pairing.id);
+}
+
+export async function isOldSideWritable({ servers }: RunContext, signal: AbortSignal): Promise<boolean> {
+  return (await Promise.all(servers.sources.map((server) => isReadOnly(server, signal)))).includes(false);
+}
+
+/** After a failed hook, an operator may have ended the outage by hand, or the source has restarted. The hook must not move the application then. */
+export async function staysOnOldSide(run: RunContext, record: CutoverRecord, signal: AbortSignal): Promise<boolean> {
+  const { task, servers } = run;
+  const marks = record.equalAt.slice(0, servers.sources.length);
+  const live = await openTaskComparison(task, servers, marks, signal);
+  if (!(await isOldSideWritable(run, signal)) && (await live.changesSince(marks, signal)).tables.length === 0) return false;
+  return (await writtenOnNewSide(run, record, signal)).length === 0;
 }
