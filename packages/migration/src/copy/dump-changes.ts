@@ -32,14 +32,16 @@ export async function refuseChangedTables(
   if (comparePositions(start, end) === 0) return;
   const server = { flavor: source.flavor, sourceVersion: commentVersion(source.serverVersion) };
   const dumped = new Set(tables.map(({ schema, table }) => keyOf(schema, table)));
+  const written = new Set<string>();
   const history = new LogHistory(world, endpointOf(from), async () => source);
   for await (const event of history.since({ ...start, gtidSet: null }, signal)) {
     if (comparePositions(event.end, end) > 0) return;
+    if (event.kind === "rows") written.add(keyOf(event.table.schema, event.table.table));
     if (event.kind !== "query" || event.role !== "statement") continue;
     const outline = outlineEvent(event, server);
     if (outline?.what !== "alter table" && outline?.what !== "rename table") continue;
     const changed = concernedNames(outline, event.schema).find(({ schema, name }) => dumped.has(keyOf(schema, name)));
-    if (changed !== undefined && !isRepeatable(event, server))
+    if (changed !== undefined && !isRepeatable(event, server, written.has(keyOf(changed.schema, changed.name))))
       throw dmErrors.dumpRun([
         `${quoteTable(changed.schema, changed.name)} was renamed or altered during the dump; resume the task to dump again`,
       ]);
@@ -50,7 +52,6 @@ export async function refuseChangedTables(
 const harmlessChanges: ReadonlySet<AlterChange["kind"]> = new Set([
   "addCheck",
   "addColumn",
-  "addForeignKey",
   "addIndex",
   "addPartition",
   "addPeriod",
@@ -63,8 +64,9 @@ const harmlessChanges: ReadonlySet<AlterChange["kind"]> = new Set([
   "options",
 ]);
 
-function isRepeatable(event: QueryEvent, server: LoggingServer): boolean {
-  const keepsValues = ({ kind }: AlterChange) => harmlessChanges.has(kind);
+/** Rows that were logged before a new column do not fit the dump's definition. */
+function isRepeatable(event: QueryEvent, server: LoggingServer, wasWritten: boolean): boolean {
+  const keepsValues = ({ kind }: AlterChange) => harmlessChanges.has(kind) && !(wasWritten && kind === "addColumn");
   try {
     return parseEvent(event, server).every((statement) => statement.kind === "alterTable" && statement.changes.every(keepsValues));
   } catch (error) {

@@ -114,7 +114,25 @@ describe.each([
     const comment = async () => void (await source.sql("ALTER TABLE w.a COMMENT 'drop it'"));
     await using harmless = createDumpUnit(world, config({ mode: "dump" }, "-T w.a"), comment);
     await harmless.run(never);
+    const widen = async () => void (await source.sql("INSERT w.a VALUES (1); ALTER TABLE w.a ADD b INT"));
+    await using widened = createDumpUnit(world, config({ mode: "dump" }, "-T w.a"), widen);
+    await expect(widened.run(never)).rejects.toMatchObject({ code: 32001 });
     await source.sql("DROP DATABASE w");
+  });
+
+  test("have a table that is created while the snapshot waits for its lock", async () => {
+    await using writer = await openConnection(world, endpoint(source), { mode: "text" });
+    await writer.execute("LOCK TABLES d.keyless WRITE");
+    await using dump = createDumpUnit(world, config({ mode: "dump" }, "--consistency lock -T d.keyless,late.t"));
+    const dumped = dump.run(never);
+    await expect
+      .poll(() => source.sql("SELECT 1 FROM information_schema.PROCESSLIST WHERE INFO LIKE 'LOCK TABLES%'"), { timeout: 15_000 })
+      .toHaveLength(1);
+    await source.sql("CREATE DATABASE late; CREATE TABLE late.t (a INT)");
+    await writer.execute("UNLOCK TABLES");
+    await dumped;
+    await source.sql("DROP DATABASE late");
+    expect(await readdir(join(folder, "dump"))).toContain("late.t-schema.sql");
   });
 
   test("are not overwritten or loaded by another source, nor loaded by a task that has none of their tables", async () => {

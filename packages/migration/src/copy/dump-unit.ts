@@ -4,8 +4,8 @@ import { TaskGroup, type World } from "@skein/base";
 import { type Connection, type Position, quoteIdentifier } from "@skein/mysql";
 import type { SubtaskConfig } from "../config/subtask-config.ts";
 import { endpointOf } from "../endpoint.ts";
-import { isServerFault } from "../errors.ts";
-import { createTableFilter } from "../filter/core/table-filter.ts";
+import { dmErrors, isServerFault } from "../errors.ts";
+import { createTableFilter, type TableFilter } from "../filter/core/table-filter.ts";
 import { createdSecondsOf, readSourceLog } from "../relay/source-log.ts";
 import { hasJsonTable } from "../sync/server-defaults.ts";
 import type { Landmark } from "../target/checkpoint-store.ts";
@@ -23,7 +23,7 @@ import type { DumpFolder, DumpWriter } from "./dump-folder.ts";
 import { exactFloatDefaults } from "./float-defaults.ts";
 import { openDumpFolder } from "./open-dump-folder.ts";
 import { type RowCondition, readRowCondition, streamWhere } from "./row-condition.ts";
-import { openSnapshot } from "./snapshot.ts";
+import { openSnapshot, type Snapshot } from "./snapshot.ts";
 import {
   endOfLog,
   listSchemas,
@@ -38,6 +38,7 @@ import { sourceWork } from "./source-link.ts";
 
 const fileHead = "/*!40101 SET NAMES binary*/;\n";
 const defaultStatementBytes = 1_000_000;
+const snapshotTriesMax = 10;
 
 export function createDumpUnit(world: World, config: SubtaskConfig, pace?: Pace): Unit {
   return new DumpUnit(world, config, pace);
@@ -114,16 +115,7 @@ class DumpUnit implements Unit {
     const started = timeText(clock.nowMs());
     const filter = askedTables(asked, createTableFilter(this.#config.blockAllowList, this.#config));
     await using control = await openSource(this.#world, this.#config.from, signal);
-    this.#tables = (await listTables(control, signal, { withEstimates: true })).filter(({ schema, table }) =>
-      filter.tableAllowed(schema, table),
-    );
-    const threads = asked.threads ?? this.#config.dumper.threads;
-    await using snapshot = await openSnapshot(
-      this.#world,
-      this.#config,
-      { consistency: asked.consistency ?? "auto", connections: threads, tables: this.#tables },
-      signal,
-    );
+    await using snapshot = await this.#openSnapshot(control, filter, asked, signal);
     const { position } = snapshot;
     const landmark = await this.#landmarkAt(position, signal);
     const schemas = (await listSchemas(control, signal)).filter((schema) => filter.schemaAllowed(schema));
@@ -158,6 +150,23 @@ class DumpUnit implements Unit {
     // Last: a folder with metadata is a whole dump.
     const metadata = formatMetadata(started, timeText(clock.nowMs()), { position, after, afterOtherEngines, landmark });
     await folder.write("metadata", `${metadata}${dataSummary((await folder.list()) ?? new Map())}\n`);
+  }
+
+  /** The snapshot's lock waits for running statements, which may create tables that the list lacks. */
+  async #openSnapshot(control: Connection, filter: TableFilter, asked: DumperArguments, signal: AbortSignal): Promise<Snapshot> {
+    const list = async (withEstimates: boolean) =>
+      (await listTables(control, signal, { withEstimates })).filter(({ schema, table }) => filter.tableAllowed(schema, table));
+    const options = { consistency: asked.consistency ?? "auto", connections: asked.threads ?? this.#config.dumper.threads };
+    for (let tries = 1; tries <= snapshotTriesMax; tries++) {
+      this.#tables = await list(true);
+      const listed = new Set(this.#tables.map(({ schema, table }) => sourceTable(schema, table)));
+      await using opening = new AsyncDisposableStack();
+      const snapshot = opening.use(await openSnapshot(this.#world, this.#config, { ...options, tables: this.#tables }, signal));
+      if ((await list(false)).some(({ schema, table }) => !listed.has(sourceTable(schema, table)))) continue;
+      opening.move();
+      return snapshot;
+    }
+    throw dmErrors.dumpRun(["the source keeps creating tables; resume the task when that has ended, or exclude short-lived tables"]);
   }
 
   /** Undefined if the source has no binlog or the account may not read it: a dump needs neither. */
