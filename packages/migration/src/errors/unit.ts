@@ -294,6 +294,13 @@ export const unitErrors = {
     "Please run `validation repair --all-rows`. To replicate after a `full` task, start it again with `task-mode: all`.",
     { level: "medium" },
   ),
+  importedUnlogged: syncUnit(
+    36186,
+    (gtids: string) =>
+      `the source has the transactions ${gtids} only in gtid_purged, as after importing a dump, so the task cannot get them and is never synced`,
+    "If they changed migrated tables, please copy again with `--remove-meta`. Otherwise continue with `enable-gtid: false`.",
+    { level: "medium" },
+  ),
   receivedUnlogged: syncUnit(
     36184,
     () => "the source has replicated from another server while log_slave_updates was OFF, so those changes are missing in the target",

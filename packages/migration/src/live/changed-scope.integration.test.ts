@@ -47,6 +47,12 @@ test("a table that comes into a stopped task is added if it is empty in the targ
   mode = "incremental";
   await expect(startWith("a", "b")).rejects.toMatchObject({ code: 36181 });
 
+  await server.sql("TRUNCATE dm_meta.edit_used_scope; TRUNCATE dm_meta.edit_former_scope; CREATE DATABASE fresh");
+  const withSchemas = (...doDbs: string[]) =>
+    settleScope({ source: connection, target: connection, config: { ...task, blockAllowList: { ...task.blockAllowList, doDbs } }, signal });
+  await withSchemas("d");
+  expect((await withSchemas("d", "fresh")).former, "an empty database is added too").toHaveLength(1);
+
   await server.sql(`CREATE TABLE d.p (id INT PRIMARY KEY); CREATE TABLE d.c (id INT REFERENCES d.p (id) ON DELETE CASCADE);
     CREATE USER reader IDENTIFIED BY 'reader'; GRANT SELECT ON *.* TO reader`);
   await using reader = await connect(world, { ...task.from, user: "reader", password: new Secret("reader") }, signal);

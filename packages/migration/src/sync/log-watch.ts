@@ -132,6 +132,18 @@ export class LogWatch {
     const { source, warnings } = this.#options;
     const problems = await replicatedChangeProblems(await source.get(signal), signal);
     if (problems.some(({ severity }) => severity === "fail")) warnings.raise("unlogged", () => dmErrors.receivedUnlogged([]));
+    await this.#warnOfImported(signal);
+  }
+
+  /** Importing a dump adds GTIDs that no binlog has. A relay may still bring purged ones, but only from earlier files. */
+  async #warnOfImported(signal: AbortSignal): Promise<void> {
+    const { source, warnings, order, applied } = this.#options;
+    const { gtidSet } = applied();
+    if (order.by !== "gtid" || gtidSet?.flavor !== "mysql") return;
+    const { rows } = await (await source.get(signal)).query("SELECT @@GLOBAL.gtid_purged", signal);
+    const missing = gtidSetSubtract(parseGtidSet(rows[0]?.[0] ?? "", "mysql"), gtidSet);
+    if (missing.isEmpty) warnings.withdraw("imported");
+    else if (applied().file === this.#landmark?.file) warnings.raise("imported", () => dmErrors.importedUnlogged([missing.toString()]));
   }
 
   async #warnOfMissing(applied: GtidSet, log: SourceLog, signal: AbortSignal): Promise<void> {

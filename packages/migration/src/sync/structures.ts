@@ -1,5 +1,6 @@
 /** Per-table checkpoint data: the current definition, and how far the table is ahead of the global position. */
 import type { Position, TableDefinition } from "@skein/mysql";
+import type { TableRef } from "../shard/core/group.ts";
 import type { Checkpoint, CheckpointStore } from "../target/checkpoint-store.ts";
 import type { LogOrder } from "./core/log-order.ts";
 import { keyOf } from "./core/table-key.ts";
@@ -7,19 +8,19 @@ import { isAhead, type TablePlace, TablePlaces } from "./core/table-places.ts";
 
 export class Structures {
   readonly #store: CheckpointStore;
-  readonly #saved = new Map<string, TableDefinition>();
+  readonly #saved = new Map<string, TableDefinition | null>();
   readonly places: TablePlaces;
 
   constructor(store: CheckpointStore, order: LogOrder, checkpoint: Checkpoint) {
     this.#store = store;
     this.places = placesOf(checkpoint, order);
     for (const { schema, table, tableInfo } of checkpoint.tables) {
-      if (tableInfo !== null) this.#saved.set(keyOf(schema, table), { ...parseTableInfo(tableInfo), schema, name: table });
+      this.#saved.set(keyOf(schema, table), tableInfo === null ? null : { ...parseTableInfo(tableInfo), schema, name: table });
     }
   }
 
-  /** By `keyOf`. */
-  get saved(): ReadonlyMap<string, TableDefinition> {
+  /** By `keyOf`. Null for a table that has been outside the task. */
+  get saved(): ReadonlyMap<string, TableDefinition | null> {
     return this.#saved;
   }
 
@@ -27,6 +28,16 @@ export class Structures {
     this.#saved.set(keyOf(table.schema, table.name), table);
     const place = this.places.atLeast(keyOf(table.schema, table.name), position);
     return this.#store.tableStatement({ schema: table.schema, table: table.name, ...place, tableInfo: JSON.stringify(table) });
+  }
+
+  /** For tables that have left the task. Their schema changes are not followed, so neither the saved structure nor the copy's will hold. */
+  outdateStatements(tables: readonly TableRef[], position: Position): string[] {
+    return tables.flatMap(({ schema, table }) => {
+      const key = keyOf(schema, table);
+      if (this.#saved.get(key) === null) return [];
+      this.#saved.set(key, null);
+      return this.#store.tableStatement({ schema, table, ...this.places.atLeast(key, position), tableInfo: null });
+    });
   }
 
   forgetStatement(schema: string, table: string): string {

@@ -410,7 +410,10 @@ class Syncer implements SyncUnit {
       },
     });
     if (this.#isStopAsked) this.#reader.stop();
-    await applier.flush(isAnew ? [store.clearStatement(), ...(shards === null ? [] : [shards.holdsStatement()])] : []);
+    const ofTask = selectionOf(config).filter;
+    const removed = [...stored.tables, ...(copy?.tables ?? [])].filter(({ schema, table }) => !ofTask.tableAllowed(schema, table));
+    const clearing = isAnew ? [store.clearStatement(), ...(shards === null ? [] : [shards.holdsStatement()])] : [];
+    await applier.flush([...clearing, ...structures.outdateStatements(removed, start)]);
     if (isAnew || durationMs !== null) await this.#options.flagsUsed?.();
     log.info("replication starts", { position: formatPosition(start), safeMode: guard.isSafe });
     const reader = this.#reader;

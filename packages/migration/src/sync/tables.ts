@@ -83,7 +83,7 @@ export interface TablesOptions extends PastStructuresOptions {
   /** Null if `online-ddl` is off. */
   readonly online: OnlineDdl | null;
   /** Structures of an earlier run at the checkpoint, by `keyOf`. */
-  readonly saved: ReadonlyMap<string, TableDefinition>;
+  readonly saved: ReadonlyMap<string, TableDefinition | null>;
   readonly copy: CopyWatermarks | null;
   /** Null without `shard-mode`. */
   readonly shards: {
@@ -181,7 +181,7 @@ export class Tables {
   seenIn(schema: string): { readonly names: readonly string[]; readonly isComplete: boolean } {
     const { copy, saved, tracker } = this.#options;
     const copied = (copy?.tables ?? []).map(({ schema: of, table }) => ({ schema: of, name: table }));
-    const names = [...copied, ...saved.values(), ...tracker.tables(schema)]
+    const names = [...copied, ...saved.values().filter((each) => each !== null), ...tracker.tables(schema)]
       .filter((each) => each.schema === schema)
       .map(({ name }) => name);
     return { names, isComplete: copy?.tables !== undefined };
@@ -352,7 +352,8 @@ export class Tables {
   }
 
   #known(schema: string, table: string): TableDefinition | null {
-    return this.#options.saved.get(keyOf(schema, table)) ?? this.#options.copy?.table(schema, table)?.definition ?? null;
+    const saved = this.#options.saved.get(keyOf(schema, table));
+    return saved === undefined ? (this.#options.copy?.table(schema, table)?.definition ?? null) : saved;
   }
 
   async #adopt(definition: TableDefinition, signal: AbortSignal): Promise<void> {

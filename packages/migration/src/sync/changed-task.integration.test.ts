@@ -1,0 +1,134 @@
+/** A task that is started again with other settings. */
+import { currentPosition, openConnection } from "@skein/mysql";
+import { type DatabaseServer, startMariadb, startMysql } from "@skein/servers";
+import { afterAll, beforeAll, expect, test } from "vitest";
+import type { SubtaskConfig } from "../config/subtask-config.ts";
+import { loadCopyState } from "../copy/copy-store.ts";
+import { createCopyUnit } from "../copy/copy-unit.ts";
+import { endpointOf } from "../endpoint.ts";
+import { listWarnings } from "../target/row-warning-store.ts";
+import { testSubtask } from "../testing/subtask.ts";
+import { twoRows } from "./testing/corner-histories.ts";
+import { catchUp, dumpAndLoad, prepare, warningsOf } from "./testing/history.ts";
+import { expectEqual, never, world } from "./testing/running-unit.ts";
+
+const servers = new AsyncDisposableStack();
+let mariadb: DatabaseServer;
+let other: DatabaseServer;
+let mysql: DatabaseServer;
+let mysql8: DatabaseServer;
+beforeAll(async () => {
+  [mariadb, other, mysql, mysql8] = await Promise.all([
+    startMariadb(world, { settings: { "binlog-row-metadata": "NO_LOG" } }).then((server) => servers.use(server)),
+    startMariadb(world).then((server) => servers.use(server)),
+    startMysql(world, { settings: { "binlog-row-metadata": "MINIMAL" }, gtid: true }).then((server) => servers.use(server)),
+    startMysql(world, { release: "mysql-8", settings: { "binlog-row-metadata": "MINIMAL" } }).then((server) => servers.use(server)),
+  ]);
+});
+afterAll(() => servers.disposeAsync());
+
+const copyWith = async (config: SubtaskConfig) => {
+  await using copy = createCopyUnit(world, config, { worker: "w1" });
+  await copy.run(never);
+};
+
+test.each([
+  ["copy", "UPDATE dm_meta.task_copy_table SET state = 'copying' WHERE cp_table = 't'"],
+  ["load", "UPDATE dm_meta.task_loader_checkpoint SET `offset` = 0"],
+])("does not replicate after half a %s", async (_name, unfinish) => {
+  await dumpAndLoad(mariadb, other, twoRows);
+  await other.sql(unfinish);
+  await expect(catchUp(testSubtask(mariadb, other))).rejects.toMatchObject({ code: 36181 });
+});
+
+test.each([
+  "TRUNCATE d.t; TRUNCATE d.u; ALTER TABLE d.t DROP KEY a",
+  "DROP DATABASE d",
+  "CREATE OR REPLACE TABLE d.t (k BIGINT PRIMARY KEY, a INT)",
+])("copies tables again after %s in the middle of the copy", async (change) => {
+  const copied = "CREATE TABLE t (k INT PRIMARY KEY, a INT, KEY (a)); INSERT t VALUES (1, 1); CREATE TABLE u SELECT * FROM t";
+  const config = await prepare(mariadb, other, { copied, logged: "DO 0" });
+  await other.sql(`UPDATE dm_meta.task_copy_table SET state = 'copying', high_file = NULL WHERE cp_table = 't'; ${change}`);
+  await copyWith({ ...config, mode: "full" });
+  expect(await expectEqual(mariadb, other, "d")).toBe(2);
+  expect(await other.sql("SHOW INDEX FROM d.t")).toHaveLength(2);
+  expect(JSON.stringify(await other.sql("SHOW CREATE TABLE d.t")).includes("bigint")).toBe(change.includes("BIGINT"));
+});
+
+test("after a load, warns of tables that the dump lacks, or that needed a snapshot", async () => {
+  await dumpAndLoad(mariadb, other, `${twoRows}; CREATE TABLE loose (a INT); CREATE TABLE unseen (a INT PRIMARY KEY)`);
+  await other.sql(`DELETE FROM dm_meta.task_copy_table WHERE cp_table = 'unseen';
+      UPDATE dm_meta.task_copy_table SET high_pos = high_pos + 1 WHERE cp_table <> ''`);
+  await mariadb.sql("CREATE TABLE d.late (a INT PRIMARY KEY); RENAME TABLE d.late TO d.later; CREATE TABLE d.late LIKE d.t");
+  const config = testSubtask(mariadb, other, { mode: "load&sync" });
+  await using connection = await openConnection(world, endpointOf(config.to), { mode: "bytes" });
+  await catchUp(config, world, await loadCopyState(connection, config, "mariadb", never));
+  expect((await listWarnings(connection, config, never)).map(({ warning }) => warning.detail)).toEqual([
+    expect.stringMatching(/`loose`.*not a snapshot/),
+    expect.stringMatching(/`unseen`.*the dump lacks it/),
+  ]);
+});
+
+test("warns if its `meta` lies after the copy", async () => {
+  const config = await prepare(mariadb, other, { copied: twoRows, logged: "DELETE FROM t LIMIT 1" });
+  await using connection = await openConnection(world, endpointOf(config.from), { mode: "text" });
+  const { file, offset } = await currentPosition(connection);
+  const meta = { binlogName: file, binlogPos: offset, binlogGtid: "" };
+  expect(await warningsOf({ ...config, meta })).toMatchObject([{ code: 36183 }, { code: 36174 }]);
+});
+
+test.each([
+  ["all", true, "copying", 32031],
+  ["all", false, "copying", 36102],
+  ["all", false, "waiting", 36102],
+  ["full", false, "copying", 32031],
+  ["full", false, "waiting", 32031],
+] as const)(
+  "in mode %s with enable-gtid %s, does not read a %s table on a server that is behind",
+  async (mode, enableGtid, state, code) => {
+    for (const source of [mysql8, mysql]) await prepare(source, other, { copied: "DO 0", logged: twoRows });
+    await other.sql("DROP DATABASE dm_meta");
+    await copyWith(testSubtask(mysql, other, { mode, enableGtid }));
+    await other.sql(`UPDATE dm_meta.task_copy_table SET state = '${state}', high_file = NULL WHERE cp_table = 't'`);
+    await expect(copyWith(testSubtask(mysql8, other, { mode, enableGtid }))).rejects.toMatchObject({ code });
+  },
+);
+
+test("becomes incremental only after it has passed the copy", async () => {
+  const incremental = await prepare(mariadb, other, { copied: twoRows, logged: "DELETE FROM t LIMIT 1" });
+  const config = { ...incremental, mode: "all" as const };
+  await using connection = await openConnection(world, endpointOf(config.to), { mode: "bytes" });
+  await catchUp(config, world, await loadCopyState(connection, config, "mariadb", never));
+  await other.sql("UPDATE dm_meta.task_copy_table SET high_pos = high_pos + 1000000");
+  await expect(catchUp(incremental)).rejects.toMatchObject({ code: 36181 });
+  await other.sql("UPDATE dm_meta.task_copy_table SET high_pos = high_pos - 1000000");
+  await catchUp(incremental);
+});
+
+test("warns if it was incremental, and now asks for a copy that it does not make", async () => {
+  const config = await prepare(mariadb, other, { copied: twoRows, logged: "DO 0" });
+  await catchUp(config);
+  expect(await warningsOf({ ...config, mode: "all" })).toMatchObject([{ code: 26119 }]);
+});
+
+test("copies a table by another plan only if it has no rows yet", async () => {
+  await prepare(mariadb, other, { copied: "", logged: twoRows });
+  const config = testSubtask(mariadb, other, { mode: "full" });
+  const where = (condition: string) => copyWith({ ...config, dumper: { ...config.dumper, where: condition } });
+  await where("1 = 0");
+  await where("");
+  expect(await expectEqual(mariadb, other, "d")).toBe(2);
+  await expect(where("k = 1")).rejects.toMatchObject({ code: 36181 });
+});
+
+test.each(["DO 0", "INSERT t VALUES (1, 1, 2)"])("reads a table anew that was altered outside the task, after %s", async (logged) => {
+  const config = await prepare(mariadb, other, { copied: "CREATE TABLE t (id INT PRIMARY KEY, x INT, y INT)", logged });
+  await using connection = await openConnection(world, endpointOf(config.to), { mode: "bytes" });
+  const copy = await loadCopyState(connection, config, "mariadb");
+  await catchUp(config, world, copy);
+  for (const server of [mariadb, other]) await server.sql("ALTER TABLE d.t MODIFY y INT AFTER id");
+  await catchUp({ ...config, blockAllowList: { ...config.blockAllowList, ignoreTables: [{ schema: "d", table: "t" }] } }, world, copy);
+  await mariadb.sql("INSERT d.t (id, x, y) VALUES (2, 10, 20)");
+  await catchUp(config, world, copy);
+  expect(await other.sql("SELECT x, y FROM d.t WHERE id = 2")).toEqual([{ x: "10", y: "20" }]);
+});
