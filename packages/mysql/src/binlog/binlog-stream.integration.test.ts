@@ -94,6 +94,10 @@ describe.each(families)("%s's binlog as a stream", (family, start) => {
     await connection.execute("UPDATE d.a SET v = 'w' WHERE id = 2");
     await connection.execute("COMMIT");
     await connection.execute("FLUSH LOGS");
+    // MariaDB notes in the new file, in the background, that it no longer needs the old one.
+    const { file } = await here();
+    const notes = async () => (await connection.query(`SHOW BINLOG EVENTS IN '${file}'`)).rows.map((row) => row.at(-1));
+    if (family === "mariadb") while (!(await notes()).includes(file)) await world.clock.sleep(10);
     await connection.execute("DELETE FROM d.a WHERE id = 1");
     const end = await here();
     const byPosition = await collect({ start });
