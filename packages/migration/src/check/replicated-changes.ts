@@ -39,3 +39,13 @@ async function mysqlRole(source: Connection, signal: AbortSignal): Promise<Role>
   if (rows.length === 0) return "primary";
   return rows.some((row) => row[running] === "Yes") ? "receiving" : "resting";
 }
+
+/** "primary" also if the account may not ask. */
+export async function visibleRole(connection: Connection, signal: AbortSignal): ReturnType<typeof replicaRole> {
+  try {
+    return await replicaRole(connection, signal);
+  } catch (error) {
+    if (error instanceof MysqlServerError) return "primary";
+    throw error;
+  }
+}

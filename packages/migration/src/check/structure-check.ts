@@ -20,7 +20,8 @@ import {
   targetProblems,
   unevenShardProblems,
 } from "./core/structure.ts";
-import { cascadeRisks, jsonRisks, partitionRisks, valueRisks } from "./core/value-risks.ts";
+import { cascadeRisks, jsonRisks, partitionRisks, relayedCascadeRisks, valueRisks } from "./core/value-risks.ts";
+import { visibleRole } from "./replicated-changes.ts";
 import { type RoutedSchema, readRoutedSchemas, schemaRisks } from "./schema-defaults.ts";
 import { overruledEntries, readTables, type Source, unmatchedEntries, variable } from "./source-facts.ts";
 import { begunTables, earlierCopyRisks, leftoverRisks, writtenTableRisks } from "./target-contents.ts";
@@ -66,6 +67,7 @@ export async function structureProblems(
     const servers = [connection, target];
     const losesJsonTypes = servers.every(({ flavor }) => flavor === "mysql") && !servers.every(hasJsonTable);
     const hasCascades = await logsCascades(connection, signal);
+    const relaysCascades = replicates && hasCascades && (await visibleRole(connection, signal)) !== "primary";
     const hasOwnCascades = hasCascades || (await logsCascades(target, signal));
     const cascadesDiffer = replicates && !hasCascades && hasOwnCascades;
     if (cascadesDiffer) links.push(...deleteLinks(definitions));
@@ -96,6 +98,7 @@ export async function structureProblems(
         ...versionRisks(own.definition, there, connection, target),
         ...(losesJsonTypes ? jsonRisks(own.definition, there) : []),
         ...(replicates && !hasCascades ? cascadeRisks(own.definition, isMigrated) : []),
+        ...(relaysCascades ? relayedCascadeRisks(own.definition) : []),
         ...(hasOwnCascades ? keyOrderRisks(own.definition, cascadesDiffer) : []),
         ...(cascadesDiffer ? memberCascadeRisks(own.definition) : []),
         ...(replicates ? filterRisks(own.definition, there, hasCascades) : []),

@@ -255,6 +255,15 @@ describe.each([
     });
   });
 
+  test("raise a warning if a table without key and transactions has kept the rows of a lost commit", async () => {
+    await dumpAnew();
+    await target.sql("CREATE DATABASE d; CREATE TABLE d.keyless (a INT, b TEXT) ENGINE=MyISAM CHARSET utf8mb4");
+    const doubled = { load: { warnings: expect.arrayContaining([expect.objectContaining({ code: 34036 })]) } };
+    for (const _ of ["first", "resumed"]) expect(await loadAll()).not.toMatchObject(doubled);
+    await target.sql("DELETE FROM dm_meta.t_loader_checkpoint WHERE filename <> 'metadata'");
+    expect(await loadAll()).toMatchObject(doubled);
+  });
+
   test("of another tool keep the bytes of a default", async () => {
     await loadForeignTable("`a` varbinary(9) DEFAULT '\xff\\0'", "INSERT INTO f VALUES (DEFAULT);");
     expect(await target.sql("SELECT HEX(a) a FROM d.f")).toEqual([{ a: "FF00" }]);

@@ -26,6 +26,7 @@ import { type Doubt, insertDoubts, listedColumns, resultDoubts, settingDoubts } 
 import { etaSeconds, RateMeter } from "./core/rate.ts";
 import { ignoresSnapshots, tableKind } from "./core/row-rules.ts";
 import { rewriteInsert, SqlSplitter, withoutLeadingComments } from "./core/split-sql.ts";
+import { countDumpedRows, mayDoubleRows, warnOfDoubledRows } from "./doubled-rows.ts";
 import { readDumpContents, statementBytesMax } from "./dump-contents.ts";
 import { isOwnerFile, ownerFile } from "./dump-folder.ts";
 import { emptiedTables } from "./emptied-tables.ts";
@@ -59,6 +60,8 @@ interface DataFile {
   readonly table: string;
   readonly sizeBytes: number;
   doneBytes: number;
+  /** By this run. */
+  writtenRows: number;
 }
 
 interface LoadOptions {
@@ -252,6 +255,7 @@ class LoadUnit implements Unit {
         schema: file.schema,
         table: file.table,
         sizeBytes,
+        writtenRows: 0,
         doneBytes: restarted.has(`${file.schema}\0${file.table}`) ? 0 : Math.min(sizeBytes, done.get(fileName) ?? 0),
       });
     }
@@ -272,6 +276,14 @@ class LoadUnit implements Unit {
     await group.join();
     if (this.#stopping) return false;
     await dump.confirm();
+    for (const shards of byTarget.values()) {
+      const { route, place } = shards[0] as LoadedTable;
+      if (!mayDoubleRows(place.definition) || (await store.otherSources(route.schema, route.table, signal)).length > 0) continue;
+      const own = this.#files.filter((file) => shards.some(({ schema, table }) => schema === file.schema && table === file.table));
+      const written = own.reduce((sum, { writtenRows }) => sum + writtenRows, 0);
+      const accountsFor = async (count: number) => count <= written || count <= (await countDumpedRows(folder, own, signal));
+      await warnOfDoubledRows({ world: this.#world, config, target }, route, accountsFor, signal);
+    }
     const others = strays.length > 1 ? `, like ${strays.length - 1} more` : "";
     if (strays[0] !== undefined)
       await this.#warnOfFile(target, "strays", strays[0], `is not understood and was not loaded${others}`, signal);
@@ -378,7 +390,9 @@ class LoadUnit implements Unit {
       });
       const written = (results ?? []).slice(1, -1);
       await warn(resultDoubts(written, table, expected));
-      this.#rows += written.reduce((sum, { affectedRows }) => sum + affectedRows, 0);
+      const rows = written.reduce((sum, { affectedRows }) => sum + affectedRows, 0);
+      this.#rows += rows;
+      file.writtenRows += rows;
       statements = [];
       size = 0;
       file.doneBytes = offset;

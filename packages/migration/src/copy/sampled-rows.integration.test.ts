@@ -56,3 +56,12 @@ test("a change of the source after the snapshot is no difference", async () => {
   await source.sql("UPDATE d.t SET a = 2");
   expect(await findings()).toEqual([]);
 });
+
+test.each([false, true])("a table without key and transactions is counted; a surplus row: %s", async (hasSurplus) => {
+  await fill("CREATE TABLE t (a INT) ENGINE=MyISAM; INSERT t VALUES (1)");
+  const doubling = "INSERT d.t SELECT MIN(a) FROM d.t HAVING COUNT(*) = 1";
+  const at = async (point: string) => void (hasSurplus && point === "target:commit" && (await target.sql(doubling).catch(() => [])));
+  await using copy = createCopyUnit({ ...world, faults: { at } }, testSubtask(source, target, { mode: "full" }), { worker: "w" });
+  await copy.run(never);
+  expect(copy.status()).toMatchObject({ load: { warnings: hasSurplus ? [{ code: 34036 }] : [] } });
+});

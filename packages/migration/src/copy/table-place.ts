@@ -10,6 +10,7 @@ import { storeWarning } from "../target/row-warning-store.ts";
 import { refusalIn } from "../target/target-errors.ts";
 import { type CopyRun, type CopyTable, isMerged, move, referenceKey, saveRow, sharing } from "./copy-run.ts";
 import { ignoresSnapshots } from "./core/row-rules.ts";
+import { mayDoubleRows, warnOfDoubledRows } from "./doubled-rows.ts";
 import { emptiedTables } from "./emptied-tables.ts";
 import { exactFloatDefaults } from "./float-defaults.ts";
 import { markOutdatedNeighbours, misfitKeyErrors } from "./outdated-neighbours.ts";
@@ -33,6 +34,8 @@ export async function finishTable(run: CopyRun, table: CopyTable, high: Position
   const { isTargetOurs, definition } = table.row;
   const options = { isOurs: isTargetOurs, nextNumber: nextNumberOf(create) };
   if (definition !== null) await finishTargetTable(run.target, definition, table.route, options, signal);
+  if (table.place != null && mayDoubleRows(table.place.definition) && table.row.hadRows !== true && !(await isMerged(run, table, signal)))
+    await warnOfDoubledRows(run, table.route, async (count) => count <= table.rows, signal);
   await saveRow(run, table, { state: "finished", high });
   move(table, { kind: "finish" });
 }

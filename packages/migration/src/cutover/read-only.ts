@@ -1,6 +1,6 @@
 /** Stopping and allowing a server's writes. */
 import { MysqlServerError } from "@skein/mysql";
-import { replicaRole } from "../check/replicated-changes.ts";
+import { visibleRole } from "../check/replicated-changes.ts";
 import type { Server } from "../compare/servers.ts";
 import { dmErrors } from "../errors.ts";
 
@@ -28,14 +28,9 @@ export async function setReadOnly({ pool }: Server, name: string, value: "ON" | 
 }
 
 /** `read_only` does not stop what a replica receives. A server that does not tell counts as a primary. */
-export async function roleOf({ pool }: Server, signal: AbortSignal): ReturnType<typeof replicaRole> {
+export async function roleOf({ pool }: Server, signal: AbortSignal): ReturnType<typeof visibleRole> {
   using lease = await pool.acquire(signal);
-  try {
-    return await replicaRole(lease.connection, signal);
-  } catch (error) {
-    if (error instanceof MysqlServerError) return "primary";
-    throw error;
-  }
+  return await visibleRole(lease.connection, signal);
 }
 
 /** Prepared XA transactions can still commit later. Null if the account may not list them. */

@@ -67,6 +67,11 @@ export const unitErrors = {
     (column: string) => `decimals, dates and binary values inside JSON column ${column} become doubles and strings in the target`,
     "No action is needed if the documents were written as text. Otherwise please use MySQL 8.0.17 or later on both sides and no other tool's dump, or a LONGTEXT column in the target.",
   ),
+  relayedCascades: check(
+    26137,
+    (table: string) => `cascades into ${table} do not reach the target if the source replicates from a primary that does not log them`,
+    "If that primary is older than MySQL 9.6 or has `innodb_native_foreign_keys = ON`, please start the source with that setting, or read from the primary.",
+  ),
   sessionDependentPart: check(
     26136,
     (part: string, settings: string) => `${part} may depend on ${settings}, and the task writes in UTC with the target's other settings`,
@@ -163,6 +168,13 @@ export const unitErrors = {
     (table: string, count: number, first: string) => `copied rows of ${table} differ in the target (${count} found), such as ${first}`,
     "Please create the table in the target with columns and keys that keep these values, and copy again with `--remove-meta`. If the tables are meant to differ, set `compare-rows: false`.",
     { level: "medium" },
+  ),
+  surplusRows: loadUnit(
+    34036,
+    (table: string) =>
+      `${table} has more rows in the target than were copied: it has neither a key nor transactions, so an interrupted write doubles rows`,
+    "Unless those rows were there before, please create the table in the target as InnoDB, empty the task's other tables, and start again with `--remove-meta`.",
+    { level: "high" },
   ),
   dumpFileInDoubt: loadUnit(
     34034,
@@ -293,6 +305,12 @@ export const unitErrors = {
       `the task's copy or checkpoint is at ${known}, but replication began at ${start}, so changes in between are missing`,
     "Please run `validation repair --all-rows`. To replicate after a `full` task, start it again with `task-mode: all`.",
     { level: "medium" },
+  ),
+  outdatedStructure: syncUnit(
+    36187,
+    (table: string, columns: string) => `rows of ${table} are read with an outdated structure, so they get wrong values in ${columns}`,
+    "Please pause the task, run `binlog-schema update --from-source` for the table, resume, and run `validation repair --all-rows`.",
+    { level: "high" },
   ),
   importedUnlogged: syncUnit(
     36186,

@@ -9,8 +9,8 @@ import { endpointOf } from "../endpoint.ts";
 import { listWarnings } from "../target/row-warning-store.ts";
 import { testSubtask } from "../testing/subtask.ts";
 import { twoRows } from "./testing/corner-histories.ts";
-import { catchUp, dumpAndLoad, prepare, warningsOf } from "./testing/history.ts";
-import { expectEqual, never, world } from "./testing/running-unit.ts";
+import { catchUp, doubtsOf, dumpAndLoad, prepare, warningsOf } from "./testing/history.ts";
+import { expectEqual, never, start, world } from "./testing/running-unit.ts";
 
 const servers = new AsyncDisposableStack();
 let mariadb: DatabaseServer;
@@ -131,4 +131,42 @@ test.each(["DO 0", "INSERT t VALUES (1, 1, 2)"])("reads a table anew that was al
   await mariadb.sql("INSERT d.t (id, x, y) VALUES (2, 10, 20)");
   await catchUp(config, world, copy);
   expect(await other.sql("SELECT x, y FROM d.t WHERE id = 2")).toEqual([{ x: "10", y: "20" }]);
+});
+
+const columns = "id INT PRIMARY KEY, e ENUM('a', 'b'), x INT, y INT, s TEXT CHARSET latin1";
+const reordering = "MODIFY e ENUM('new', 'a', 'b'), MODIFY y INT AFTER e";
+
+test.each([
+  ["Skip", [], `CREATE TABLE n (${columns}); ALTER TABLE n ${reordering}; RENAME TABLE t TO o, n TO t`],
+  ["Replace", ["ALTER TABLE d.t COMMENT 'by hand'"], `ALTER TABLE t ${reordering}, ADD UNIQUE (x)`],
+] as const)("reads rows as the source logs them after %s", async (op, sqls, statement) => {
+  const logged = "INSERT t (id, x) VALUES (1, 1)";
+  const usual = await prepare(mariadb, other, { copied: `CREATE TABLE t (${columns})`, logged });
+  const config = { ...usual, blockAllowList: { ...usual.blockAllowList, ignoreTables: [{ schema: "d", table: "n" }] } };
+  await catchUp(config);
+  await mariadb.sql(`USE d; ${statement}; INSERT t (id, e, x, y) VALUES (2, 'a', 10, 20)`);
+  await other.sql("INSERT d.t (id, x) VALUES (9, 1)");
+  const stopped = start(config);
+  expect((await stopped.ended).error).toMatchObject({ message: expect.stringMatching(/ADD UNIQUE|RENAME TABLE/) });
+  await other.sql(`ALTER TABLE d.t ${reordering}`);
+  await stopped.unit.handleError({ op, binlogPos: "", sqls });
+  await catchUp(config);
+  expect(await other.sql("SELECT e, x, y FROM d.t WHERE id = 2")).toEqual([{ e: "a", x: "10", y: "20" }]);
+});
+
+test("warns of a structure that an ALTER outside the binlog has outdated", async () => {
+  const config = await prepare(mariadb, other, { copied: `CREATE TABLE t (${columns})`, logged: "INSERT t (id) VALUES (1)" });
+  expect(await doubtsOf(config)).toEqual([]);
+  for (const server of [mariadb, other])
+    await server.sql(`SET sql_log_bin = 0; ALTER TABLE d.t ${reordering}, MODIFY s TEXT CHARSET utf8mb4`);
+  expect(await doubtsOf(config)).toMatchObject([{ code: 36187, detail: expect.stringContaining("in e, y, x, s") }]);
+});
+
+// The replica is never started, so nothing connects to the primary that is named.
+test("warns of cascades once a source that logs its own has become a replica", async () => {
+  const copied = "CREATE TABLE t (id INT PRIMARY KEY, p INT, FOREIGN KEY (p) REFERENCES t (id) ON DELETE CASCADE)";
+  const config = await prepare(mysql, mysql8, { copied, logged: "DO 0" });
+  expect(await doubtsOf(config)).toEqual([]);
+  await mysql.sql(`CHANGE REPLICATION SOURCE TO SOURCE_HOST = '127.0.0.1', SOURCE_PORT = ${mysql8.port}`);
+  expect(await doubtsOf(config)).toMatchObject([{ code: 26137 }]);
 });

@@ -72,6 +72,8 @@ export interface DdlOutcome {
   readonly executed: number;
   /** To be committed with the checkpoint after the statement. */
   readonly statements: readonly string[];
+  /** Names that now stand for a table whose structure is not known. */
+  readonly outdated?: readonly { readonly schema: string; readonly table: string }[];
 }
 
 export const nothingDone: DdlOutcome = { changes: [], executed: 0, statements: [] };
@@ -81,5 +83,6 @@ export function merge(outcomes: readonly DdlOutcome[]): DdlOutcome {
     changes: outcomes.flatMap(({ changes }) => changes),
     executed: outcomes.reduce((sum, { executed }) => sum + executed, 0),
     statements: outcomes.flatMap(({ statements }) => statements),
+    outdated: outcomes.flatMap(({ outdated = [] }) => outdated),
   };
 }

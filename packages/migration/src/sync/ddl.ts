@@ -172,7 +172,9 @@ export class DdlHandler {
       log.info("statement is skipped on request", { position: start.offset, file: start.file });
       outcomes.push(await this.#rebuilt.skip(logged.tryStatements() ?? [], event, signal));
     } else if (instead !== undefined)
-      outcomes.push(await this.#rebuilt.run(parseOwn(this.#options, instead.sqls.join(";\n")), event, signal));
+      outcomes.push(
+        await this.#rebuilt.replace(logged.tryStatements() ?? [], parseOwn(this.#options, instead.sqls.join(";\n")), event, signal),
+      );
     else outcomes.push(await this.#statement(logged, sharded, signal));
     return merge(outcomes);
   }

@@ -7,11 +7,20 @@
  *      └────── a statement names it ───────┘
  */
 import { type CodedError, type Logger, TaskGroup, unlessAborted, type World } from "@skein/base";
-import { type Connection, currentPosition, type MysqlEndpoint, openConnection, type Position, quoteTable } from "@skein/mysql";
+import {
+  type Connection,
+  currentPosition,
+  type MysqlEndpoint,
+  openConnection,
+  type Position,
+  quoteTable,
+  type TableDefinition,
+} from "@skein/mysql";
 import type { FilterRisks } from "../check/core/filter-risks.ts";
 import { versionRisks } from "../check/core/generated-risks.ts";
 import { keyOrderRisks, memberCascadeRisks, missedCascadeRisks } from "../check/core/missed-cascades.ts";
-import { cascadeRisks, memberRisks, partitionRisks, valueRisks } from "../check/core/value-risks.ts";
+import { cascadeRisks, memberRisks, partitionRisks, relayedCascadeRisks, valueRisks } from "../check/core/value-risks.ts";
+import { visibleRole } from "../check/replicated-changes.ts";
 import { readRoutedSchemas, schemaRisks } from "../check/schema-defaults.ts";
 import { compareDefinition, type Shown, showTable } from "../compare/definitions.ts";
 import { listTables, logsCascades } from "../copy/source.ts";
@@ -22,6 +31,7 @@ import { textOf } from "../target/core/meta-tables.ts";
 import { readForeignKeys } from "../target/foreign-keys.ts";
 import type { Target } from "../target/target.ts";
 import type { SyncStatus } from "../unit.ts";
+import { misreadColumns } from "./core/misread-columns.ts";
 import { keyOf } from "./core/table-key.ts";
 import type { PlaceName } from "./core/written-statement.ts";
 import type { RowWarnings } from "./row-warnings.ts";
@@ -37,6 +47,8 @@ export interface Replication {
   /** Other sources may write to the same schemas. */
   readonly isSharded: boolean;
   readonly tables: Pick<Tables, "isWanted">;
+  /** The structure that rows are read with now. Null if none is known yet, or if shards wait. */
+  readonly tracked: (schema: string, table: string) => TableDefinition | null;
   readonly filterRisks: FilterRisks;
   readonly hasApplied: (position: Position) => boolean;
 }
@@ -45,6 +57,8 @@ interface SourceFacts {
   readonly serverVersion: string;
   /** Its binlog has them. */
   readonly hasCascades: boolean;
+  /** But not those that come from an older primary. */
+  readonly relaysCascades: boolean;
   /** It leaves them to InnoDB, and the target does not. */
   readonly cascadesDiffer: boolean;
 }
@@ -185,7 +199,12 @@ export class DefinitionGuard {
 
   async #round(replication: Replication, withWarned: boolean, routine: readonly PlaceName[], signal: AbortSignal): Promise<void> {
     const schemasMark = this.#schemasMark;
-    const { read, schemas, end, hasCascades, serverVersion } = await this.#readSource(replication, withWarned, routine, signal);
+    const { read, schemas, end, hasCascades, relaysCascades, serverVersion } = await this.#readSource(
+      replication,
+      withWarned,
+      routine,
+      signal,
+    );
     await this.#untilApplied(replication, end, signal);
     await using target = await this.#connect("target", signal);
     const cascadesDiffer = !hasCascades && (await logsCascades(target, signal));
@@ -196,7 +215,9 @@ export class DefinitionGuard {
       const key = keyOf(place.schema, place.name);
       if (this.#marked.get(key) !== mark) continue;
       const warnings =
-        shown === null ? [] : await warningsOf(target, replication, shown, { serverVersion, hasCascades, cascadesDiffer }, signal);
+        shown === null
+          ? []
+          : await warningsOf(target, replication, shown, { serverVersion, hasCascades, relaysCascades, cascadesDiffer }, signal);
       if (this.#marked.get(key) !== mark) continue;
       this.#marked.delete(key);
       if (shown === null) this.#known.delete(key);
@@ -252,7 +273,8 @@ export class DefinitionGuard {
     const withSchemas = this.#schemasMark !== null || (withWarned && this.#schemaWarnings.length > 0);
     const schemas = !withSchemas ? null : isSharded ? [] : await readRoutedSchemas(source, replication, target.metaSchema, signal, textOf);
     const hasCascades = await logsCascades(source, signal);
-    return { read, schemas, hasCascades, serverVersion: source.serverVersion, end: await currentPosition(source, signal) };
+    const relaysCascades = hasCascades && (await visibleRole(source, signal)) !== "primary";
+    return { read, schemas, hasCascades, relaysCascades, serverVersion: source.serverVersion, end: await currentPosition(source, signal) };
   }
 
   /** Servers print the default of a TIMESTAMP in the session's zone. */
@@ -275,13 +297,16 @@ export class DefinitionGuard {
 
 async function warningsOf(
   target: Connection,
-  { router, tables, filterRisks, foldName }: Replication,
+  { router, tables, filterRisks, foldName, tracked }: Replication,
   own: Shown,
-  { serverVersion, hasCascades, cascadesDiffer }: SourceFacts,
+  { serverVersion, hasCascades, relaysCascades, cascadesDiffer }: SourceFacts,
   signal: AbortSignal,
 ): Promise<CodedError[]> {
   const { there, warning } = await compareDefinition(own, target, { router, foldName }, signal);
   const warnings = warning === null ? [] : [warning];
+  const { schema, name } = own.definition;
+  const misread = misreadColumns(tracked(schema, name) ?? own.definition, own.definition, own.flavor);
+  if (misread.length > 0) warnings.push(dmErrors.outdatedStructure([quoteTable(schema, name), misread.join(", ")]));
   if (there === null) return warnings;
   return [
     ...warnings,
@@ -292,6 +317,7 @@ async function warningsOf(
     ...(hasCascades || cascadesDiffer ? keyOrderRisks(own.definition, cascadesDiffer) : []),
     ...(cascadesDiffer ? memberCascadeRisks(own.definition) : []),
     ...(hasCascades ? [] : cascadeRisks(own.definition, (of, parent) => tables.isWanted(of, parent))),
+    ...(relaysCascades ? relayedCascadeRisks(own.definition) : []),
     ...filterRisks(own.definition, there, hasCascades),
   ];
 }

@@ -44,9 +44,10 @@ export class Statements {
     const outcome = await this.#ddl.handle({ ...event, end: ownEnd(place, order) }, place, signal);
     progress.executingDdl = null;
     const temporaryTables = ddl.temporary.takeUnsaved();
-    if (temporaryTables !== null || outcome.changes.length + outcome.executed + outcome.statements.length > 0) {
+    const outdated = this.#options.structures.outdateStatements(outcome.outdated ?? [], event.end);
+    if (temporaryTables !== null || outdated.length + outcome.changes.length + outcome.executed + outcome.statements.length > 0) {
       const changes = outcome.changes.flatMap((change) => this.#checkpointStatements(change, event.end));
-      const statements = [...changes, ...outcome.statements];
+      const statements = [...changes, ...outdated, ...outcome.statements];
       await this.#applyEarlierRows();
       // Only now, since the checkpoints of earlier rows must have the earlier list.
       if (temporaryTables !== null) store.keep({ temporaryTables });

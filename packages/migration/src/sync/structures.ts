@@ -19,7 +19,7 @@ export class Structures {
     }
   }
 
-  /** By `keyOf`. Null for a table that has been outside the task. */
+  /** By `keyOf`. Null for a table whose structure has to be read anew. */
   get saved(): ReadonlyMap<string, TableDefinition | null> {
     return this.#saved;
   }
@@ -30,7 +30,7 @@ export class Structures {
     return this.#store.tableStatement({ schema: table.schema, table: table.name, ...place, tableInfo: JSON.stringify(table) });
   }
 
-  /** For tables that have left the task. Their schema changes are not followed, so neither the saved structure nor the copy's will hold. */
+  /** For tables whose schema changes are not followed, so that neither the saved structure nor the copy's holds. */
   outdateStatements(tables: readonly TableRef[], position: Position): string[] {
     return tables.flatMap(({ schema, table }) => {
       const key = keyOf(schema, table);

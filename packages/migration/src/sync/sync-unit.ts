@@ -419,7 +419,8 @@ class Syncer implements SyncUnit {
     const reader = this.#reader;
     const hasApplied = (end: Position) => order.reaches(this.applied ?? start, end);
     const filterRisks = createFilterRisks(config, (schema, table) => tables.isWanted(schema, table));
-    const replication = { target, foldName, router, filter, tables, filterRisks, hasApplied, isSharded: shards !== null };
+    const tracked = (schema: string, table: string) => (shards?.holds.isEmpty === false ? null : tables.current(schema, table));
+    const replication = { tracked, target, foldName, router, filter, tables, filterRisks, hasApplied, isSharded: shards !== null };
     const { subtasks, pace } = this.#options;
     const watched = { world, log, config, subtasks, warnings, target, router, tables, hasApplied, pace };
     const rowGuard = altered === null ? null : new RowGuard({ ...watched, altered }, this.#rowGuard?.waiting ?? null);

@@ -351,6 +351,11 @@ export class Tables {
     return definition;
   }
 
+  /** Without asking a server. */
+  current(schema: string, table: string): TableDefinition | null {
+    return this.#options.tracker.table(schema, table) ?? this.#known(schema, table);
+  }
+
   #known(schema: string, table: string): TableDefinition | null {
     const saved = this.#options.saved.get(keyOf(schema, table));
     return saved === undefined ? (this.#options.copy?.table(schema, table)?.definition ?? null) : saved;

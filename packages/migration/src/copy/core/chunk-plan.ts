@@ -49,13 +49,17 @@ function isOrdered({ type: { name } }: ColumnDefinition): boolean {
   return isDigits(name) || isAsciiText(name) || /^(?:var)?(?:char|binary)$/.test(name);
 }
 
+/** MariaDB sorts a CHAR with a NO PAD collation with its padding and compares it without, so ranges of it miss rows. */
+const suitsRanges = (column: ColumnDefinition | undefined) =>
+  column?.nullable === false && !(column.type.name === "char" && column.type.collation?.includes("_nopad_") === true);
+
 /** The primary key, else the first unique key without NULL; null when there is none: rows cannot be told apart. */
 export function chunkKey(table: TableDefinition): ChunkKey | null {
   const column = (name: string | null) => table.columns.find((one) => one.name.toLowerCase() === name?.toLowerCase());
   const isUsable = (index: IndexDefinition) =>
     index.invisible !== true &&
     (index.kind === "primary" || index.kind === "unique") &&
-    index.parts.every((part) => part.column !== null && part.prefixLength === undefined && column(part.column)?.nullable === false);
+    index.parts.every((part) => part.column !== null && part.prefixLength === undefined && suitsRanges(column(part.column)));
   const index = table.indexes.find((one) => one.kind === "primary" && isUsable(one)) ?? table.indexes.find(isUsable);
   if (index === undefined) return null;
   const columns: ColumnDefinition[] = [];

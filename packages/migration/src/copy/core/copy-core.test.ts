@@ -112,6 +112,7 @@ describe("columns", () => {
 
 describe("chunks", () => {
   test("the chunk key is the primary key or a NOT NULL unique key, up to its first unusable column", () => {
+    expect(chunkKey(table("`a` char(9) COLLATE utf8mb4_unicode_nopad_ci NOT NULL, PRIMARY KEY (`a`)"))).toBeNull();
     expect(chunkKey(table("`a` int(11) NOT NULL, `b` int(11) NOT NULL, UNIQUE KEY `u` (`b`), PRIMARY KEY (`a`)"))?.index).toBe("PRIMARY");
     expect(chunkKey(table("`a` int(11) DEFAULT NULL, `b` int(11) NOT NULL, UNIQUE KEY `n` (`a`), UNIQUE KEY `u` (`b`)"))?.index).toBe("u");
     expect(chunkKey(table("`a` int(11) DEFAULT NULL, UNIQUE KEY `n` (`a`)"))).toBeNull();
