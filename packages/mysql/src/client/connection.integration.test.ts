@@ -124,6 +124,20 @@ describe.each(families)("connections to %s", (family, start) => {
     expect((await connection.query("SELECT COUNT(*) FROM d.taken")).rows).toEqual([["60"]]);
   });
 
+  test("a connection goes on after an error that ends a stream whose reader is behind", async () => {
+    await using connection = await openConnection(world, endpoint, { mode: "bytes" });
+    const readSlowly = async (sql: string) => {
+      for await (const _ of connection.streamRows(sql)) await server.sql("DO 0");
+    };
+    for (let count = 4; count <= 24; count += 4) {
+      const rows = `WITH RECURSIVE s (n) AS (SELECT 1 UNION ALL SELECT n + 1 FROM s WHERE n < ${count})`;
+      await expect(readSlowly(`${rows} SELECT REPEAT('x', 70000), EXP(1000 * (n = ${count})) FROM s`)).rejects.toMatchObject({
+        errno: 1690,
+      });
+      expect((await connection.query("SELECT 1")).rows).toEqual([["1"]]);
+    }
+  });
+
   test("LOAD DATA takes what is offered, and rows stream back while the reader is slow", async () => {
     await using connection = await openConnection(world, endpoint, { mode: "bytes" });
     await connection.execute("CREATE TABLE d.loaded (id INT PRIMARY KEY, v VARCHAR(200))");

@@ -218,12 +218,10 @@ export class SocketConnection implements Connection {
       waitingCount++;
       waiting = waiting
         .then(() => channel.send(batch))
-        .then(
-          () => {
-            if (--waitingCount === 0) this.socket.resume();
-          },
-          () => {}, // the channel failed: the reader gets the error
-        );
+        .catch(() => {}) // the channel failed: the reader gets the error, and the next statement needs the socket
+        .then(() => {
+          if (--waitingCount === 0) this.socket.resume();
+        });
     };
     const done = this.#run(sql, options.signal, {
       onColumns: (received) => {
