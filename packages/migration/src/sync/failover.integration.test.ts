@@ -211,15 +211,16 @@ test("a MySQL server that takes the source's place is reported while it lacks ap
     await expect.poll(codes, { timeout: 30_000 }).toEqual([36157]);
     const status = after.unit.status();
     expect(status.kind === "Sync" && status.sync.warnings?.[0]?.detail).toContain(copy.end.gtidSet?.toString());
-    const stored = () => target.sql("SELECT 1 FROM dm_meta.behind_row_warning");
+    const stored = () => target.sql("SELECT warning FROM dm_meta.behind_row_warning");
     await expect.poll(stored, { timeout: 30_000 }).toHaveLength(1);
     // A stream cannot be opened once the server has purged transactions that it asks for.
     const streams = () =>
       second.sql("SELECT 1 FROM information_schema.PROCESSLIST WHERE COMMAND = 'Binlog Dump GTID' AND STATE LIKE '%sent all%'");
     await expect.poll(streams, { timeout: 30_000 }).not.toHaveLength(0);
     await second.sql(`SET GLOBAL gtid_purged = '+${copy.end.gtidSet?.toString()}'`);
-    await expect.poll(codes, { timeout: 30_000 }).toEqual([]);
-    await expect.poll(stored, { timeout: 30_000 }).toHaveLength(0);
+    // The server now has them all, but not in a binlog, and the stream has yet to pass the last.
+    await expect.poll(codes, { timeout: 30_000 }).toEqual([36186]);
+    await expect.poll(stored, { timeout: 30_000 }).toEqual([{ warning: expect.stringContaining("only in gtid_purged") }]);
   } finally {
     await after.kill();
   }

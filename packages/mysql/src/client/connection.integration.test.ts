@@ -126,14 +126,18 @@ describe.each(families)("connections to %s", (family, start) => {
 
   test("a connection goes on after an error that ends a stream whose reader is behind", async () => {
     await using connection = await openConnection(world, endpoint, { mode: "bytes" });
-    const readSlowly = async (sql: string) => {
-      for await (const _ of connection.streamRows(sql)) await server.sql("DO 0");
-    };
-    for (let count = 4; count <= 24; count += 4) {
-      const rows = `WITH RECURSIVE s (n) AS (SELECT 1 UNION ALL SELECT n + 1 FROM s WHERE n < ${count})`;
-      await expect(readSlowly(`${rows} SELECT REPEAT('x', 70000), EXP(1000 * (n = ${count})) FROM s`)).rejects.toMatchObject({
-        errno: 1690,
-      });
+    const isSending = async () =>
+      (await server.sql(`SELECT 1 FROM information_schema.PROCESSLIST WHERE ID = ${connection.id} AND COMMAND = 'Query'`)).length > 0;
+    // With one of these counts, the row that fills the queue arrives together with the error.
+    for (let count = 8; count <= 13; count++) {
+      const numbers = `WITH RECURSIVE s (n) AS (SELECT 1 UNION ALL SELECT n + 1 FROM s WHERE n < ${count})`;
+      const rows = connection.streamRows(
+        `${numbers} SELECT EXP(1000 * (n = ${count})), REPEAT('x', IF(n < ${count - 1}, 70000, 1)) FROM s`,
+      );
+      const read = async () => {
+        for await (const _ of rows) while (await isSending());
+      };
+      await expect(read()).rejects.toMatchObject({ errno: 1690 });
       expect((await connection.query("SELECT 1")).rows).toEqual([["1"]]);
     }
   });
