@@ -4,8 +4,9 @@ import type { Logger } from "@skein/base";
 import { defaultCollation, parseCreateTable, type ServerFlavor, type TableDefinition } from "@skein/mysql";
 import type { SubtaskConfig } from "../config/subtask-config.ts";
 import { dmErrors } from "../errors.ts";
-import { createRouter, type Route, type Router } from "../filter/core/router.ts";
-import { createTableFilter, type TableFilter } from "../filter/core/table-filter.ts";
+import type { Route, Router } from "../filter/core/router.ts";
+import type { TableFilter } from "../filter/core/table-filter.ts";
+import { selectionOf } from "../filter/core/table-selection.ts";
 import { bytesOf } from "../target/core/meta-tables.ts";
 import { shownTable } from "../target/core/shown-table.ts";
 import type { Target } from "../target/target.ts";
@@ -49,8 +50,7 @@ interface Load {
 
 export async function prepareLoadedTables(load: Load, signal: AbortSignal): Promise<Map<string, LoadedTable>> {
   const { config, target, flavor, log } = load;
-  const router = createRouter(config.routes, config);
-  const filter = createTableFilter(config.blockAllowList, config);
+  const { filter, router } = selectionOf(config);
   const defaults = await prepareSchemas(load, filter, router, signal);
   const found = await readDefinitions(load, filter);
   const order = ({ definition }: { readonly definition: TableDefinition }) => orderOfKinds[tableKind(definition)];

@@ -26,6 +26,7 @@ import {
   type TableDefinition,
   typeFacts,
 } from "@skein/mysql";
+import { hasOwnForm } from "../../target/core/definition-differences.ts";
 import { againstDriftSql, mayDrift } from "../../target/core/drifting-doubles.ts";
 import { bytesOf } from "../../target/core/meta-tables.ts";
 import type { EncodedColumn } from "./encode-rows.ts";
@@ -190,9 +191,8 @@ const sameName = (charset: string) => (charset === "utf8" ? "utf8mb3" : charset)
 
 /** The columns whose values a dump has as text, and which the target would refuse or misread as bytes. */
 export function textOnlyColumns(source: TableDefinition, target: TableDefinition): Set<ByteString> {
-  const isParsed = ({ type }: ColumnDefinition) => type.name === "json" || typeFacts[type.name].textForm !== undefined;
   const isText = (column?: ColumnDefinition) =>
-    column !== undefined && (isParsed(column) || /^(?:utf8|ascii)/.test(column.type.charset ?? ""));
-  const found = target.columns.filter((there) => isParsed(there) && isText(findColumn(source.columns, there.name)));
+    column !== undefined && (hasOwnForm(column) || /^(?:utf8|ascii)/.test(column.type.charset ?? ""));
+  const found = target.columns.filter((there) => hasOwnForm(there) && isText(findColumn(source.columns, there.name)));
   return new Set(found.map(({ name }) => bytesOf(name).toLowerCase()));
 }

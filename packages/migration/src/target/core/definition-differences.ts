@@ -37,7 +37,8 @@ interface Sides extends Families {
   readonly standIns: readonly ColumnDefinition[];
 }
 
-const hasOwnForm = ({ type }: ColumnDefinition): boolean => type.name === "json" || typeFacts[type.name].textForm !== undefined;
+/** JSON, UUID and INET: written as text, and stored in another form. */
+export const hasOwnForm = ({ type }: ColumnDefinition): boolean => type.name === "json" || typeFacts[type.name].textForm !== undefined;
 
 /** Each part of a table by its label, such as "column `a`: type", in a form that is equal where the servers behave alike. */
 type Facts = Map<string, string>;
