@@ -203,4 +203,13 @@ export interface StartOptions {
   /** Overrides the configured duration when not null. */
   readonly safeModeDurationMs: number | null;
   readonly waitTimeOnStopMs: number;
+  readonly origin?: Origin;
+}
+
+/** The end of the source's binlog when a task without a start position was started. */
+export interface Origin {
+  readonly file: string;
+  readonly offset: number;
+  readonly gtids: string | null;
+  readonly server: string;
 }

@@ -1,4 +1,4 @@
-/** Where replication begins: the checkpoint, a start time, the copy's watermark, the task's `meta`, or the source's end. */
+/** Where replication begins: the checkpoint, a start time, the copy's watermark, the task's `meta`, or the source's end when the task was started. */
 import type { Logger, World } from "@skein/base";
 import {
   type Connection,
@@ -97,27 +97,28 @@ async function timePoint({ world, log, config, source, options }: StartPointFact
   return withoutGtid(config, position);
 }
 
-function knownPoint({ config, order, flavor, copy, stored, master, server }: StartPointFacts): StartPoint {
+function knownPoint({ config, order, flavor, options, copy, stored, master, server }: StartPointFacts): StartPoint {
+  const usable = (position: Position, owner: string | null | undefined) => {
+    if (owner != null && owner !== server && (order.by === "file" || position.gtidSet === null))
+      throw dmErrors.otherSource([formatPosition(position), owner, server]);
+    return position;
+  };
   if (stored !== null) {
-    const hasMoved = stored.server !== null && stored.server !== server;
-    if (hasMoved && (order.by === "file" || stored.position.gtidSet === null))
-      throw dmErrors.otherSource([formatPosition(stored.position), stored.server ?? "", server]);
+    const position = usable(stored.position, stored.server);
     const safeUntil = order.leftBy(stored, master);
     if (safeUntil !== null && config.syncer.safeModeDurationMs === 0) throw dmErrors.safeModeNeeded([]);
-    return { position: stored.position, safeUntil };
+    return { position, safeUntil };
   }
-  if (copy !== null) {
-    const owner = copy.landmark?.owner ?? server;
-    if (owner !== server && (order.by === "file" || copy.lowest.gtidSet === null))
-      throw dmErrors.otherSource([formatPosition(copy.lowest), owner, server]);
-    return { position: withoutGtid(config, copy.lowest), safeUntil: null };
-  }
+  if (copy !== null) return { position: withoutGtid(config, usable(copy.lowest, copy.landmark?.owner)), safeUntil: null };
   const { meta } = config;
   if (meta !== null && hasStartPosition(config)) {
     const gtidSet = meta.binlogGtid === "" ? null : parseGtidSet(meta.binlogGtid, flavor);
     return { position: { file: meta.binlogName, offset: Math.max(4, meta.binlogPos), gtidSet }, safeUntil: null };
   }
-  return { position: withoutGtid(config, master), safeUntil: null };
+  if (options.origin === undefined) return { position: withoutGtid(config, master), safeUntil: null };
+  const { file, offset, gtids, server: owner } = options.origin;
+  const origin = { file, offset, gtidSet: gtids === null ? null : parseGtidSet(gtids, flavor) };
+  return { position: withoutGtid(config, usable(origin, owner)), safeUntil: null };
 }
 
 /** `enable-gtid` with a start that has only a file and an offset: the set is counted from that file. */

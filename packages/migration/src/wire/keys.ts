@@ -20,6 +20,7 @@ export const prefixes = {
   validatorStage: "/dm-master/stage/validator/",
   cutover: "/dm-master/cutover/",
   cliArgs: "/dm-master/task-cli-args/",
+  origin: "/dm-master/task-origin/",
   streamId: "/dm-worker/stream-id/",
   finished: "/dm-worker/finished/",
   taskTemplate: "/dm-master/openapi-task-template/",
@@ -45,6 +46,7 @@ export const keys = {
   validatorStage: (source: string, task: string) => hexKey(prefixes.validatorStage, source, task),
   cutover: (task: string) => hexKey(prefixes.cutover, task),
   cliArgs: (task: string, source: string) => hexKey(prefixes.cliArgs, task, source),
+  origin: (source: string, task: string) => hexKey(prefixes.origin, source, task),
   streamId: (source: string, task: string) => hexKey(prefixes.streamId, source, task),
   finished: (source: string, task: string) => hexKey(prefixes.finished, source, task),
   /** All subtasks, stages, or server ids of streams, of one source. */

@@ -7,7 +7,7 @@ import { isCodedError, type Logger, TaskGroup, unlessAborted, type World } from 
 import { type Comparison, decodeHexKey, follow, type KeyValue, type Metastore, metastoreErrors, textOf } from "@skein/metastore";
 import type { SourceConfig } from "../config/source-config.ts";
 import { sourceFromToml } from "../config/stored.ts";
-import type { StartOptions, SubtaskConfig } from "../config/subtask-config.ts";
+import type { Origin, StartOptions, SubtaskConfig } from "../config/subtask-config.ts";
 import { dmErrors } from "../errors.ts";
 import type { UnitStatus } from "../unit.ts";
 import { SourceValidations } from "../validation/source-validations.ts";
@@ -289,10 +289,11 @@ export class SourceWorker implements AsyncDisposable {
 
   async #readConfig(task: string): Promise<RunConfig> {
     const { store, source, readSubtask, startOptions } = this.#options;
-    const [stored, item, args, streamIds] = await Promise.all([
+    const [stored, item, args, origin, streamIds] = await Promise.all([
       store.get(keys.source(source.sourceId)),
       store.get(keys.subtask(source.sourceId, task)),
       store.get(keys.cliArgs(task, source.sourceId)),
+      store.get(keys.origin(source.sourceId, task)),
       store.range({ prefix: keys.streamIdsOf(source.sourceId) }),
     ]);
     if (item === null) throw dmErrors.subtaskMissing([task]);
@@ -301,7 +302,10 @@ export class SourceWorker implements AsyncDisposable {
     const { from } = stored === null ? source : sourceFromToml(textOf(stored));
     return {
       config: readSubtask(textOf(item), { ...source, from }),
-      start: startOptions(args === null ? null : (JSON.parse(textOf(args)) as CliArgsValue)),
+      start: {
+        ...startOptions(args === null ? null : (JSON.parse(textOf(args)) as CliArgsValue)),
+        ...(origin === null ? {} : { origin: JSON.parse(textOf(origin)) as Origin }),
+      },
     };
   }
 

@@ -4,8 +4,10 @@ import { sourceFromToml } from "../../config/stored.ts";
 import { dmErrors } from "../../errors.ts";
 import type { TaskOp } from "../../wire/messages.ts";
 import { type SchedulerState, sourcesOfTask, workerOf } from "../core/scheduler.ts";
+import { recordOrigins } from "../record-origins.ts";
 import { answering, list, noSignal, text } from "../request.ts";
 import type { MasterService, ServiceContext } from "../service-context.ts";
+import { subtasksOf } from "../stored-configs.ts";
 import type { WorkerQuestions } from "../worker-questions.ts";
 
 export function operateTaskCommands(context: ServiceContext, questions: WorkerQuestions): Pick<MasterService, "OperateTask"> {
@@ -26,6 +28,11 @@ export function operateTaskCommands(context: ServiceContext, questions: WorkerQu
           const disabled = op === "Resume" ? sources.filter((source) => isDisabled(leader.state, source)) : [];
           const operated = sources.filter((source) => !disabled.includes(source));
           const stage = op === "Pause" ? "Paused" : op === "Resume" ? "Running" : op === "Stop" ? "Stopped" : null;
+          if (op === "Resume") {
+            const stopped = operated.filter((source) => leader.state.stages.get(source)?.get(task) === "Stopped");
+            const subtasks = subtasksOf(leader.state, task, stopped, (password) => context.cipher.decrypt(password));
+            await recordOrigins(context, subtasks, signal);
+          }
           if (stage !== null) await leader.apply({ kind: "setStage", task, sources: operated, stage });
           else if (op === "Delete") await leader.apply({ kind: "removeSubtasks", task, sources });
           else return { result: false, msg: dmErrors.stageInvalid([op]).message, sources: [] };

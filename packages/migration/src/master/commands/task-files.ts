@@ -12,6 +12,7 @@ import { expectSources, hasLocks } from "../../shard/task-locks.ts";
 import type { CommonWorkerResponse } from "../../wire/messages.ts";
 import { sourcesOfTask, workerOf } from "../core/scheduler.ts";
 import type { Leader } from "../leader.ts";
+import { recordOrigins } from "../record-origins.ts";
 import { answering, checkedDuration, checkedStartTime, latched, list, taskError, text } from "../request.ts";
 import type { MasterService, ServiceContext } from "../service-context.ts";
 import { chosen, sourcesOf, startedSubtasks } from "../stored-configs.ts";
@@ -73,6 +74,8 @@ export function taskFileCommands(
           }
           await expectShards(leader, ready, signal);
           const fresh = subtasks.filter((each) => leader.state.subtasks.get(each.sourceId)?.has(task.name) !== true);
+          const starting = clear.filter((each) => fresh.some(({ sourceId }) => sourceId === each.sourceId));
+          if (startTime === "" && request["createOnly"] !== true) await recordOrigins(context, starting, signal);
           await leader.apply({
             kind: "addSubtasks",
             subtasks: subtasks.map((each) => ({ source: each.sourceId, task: task.name, toml: subtaskToToml(each) })),

@@ -212,6 +212,7 @@ export function step(state: SchedulerState, event: SchedulerEvent): Decision {
           keys.subtask(source, event.task),
           keys.stage(source, event.task),
           keys.cliArgs(event.task, source),
+          keys.origin(source, event.task),
           keys.loadTask(event.task, source),
           keys.validatorStage(source, event.task),
           keys.streamId(source, event.task),
