@@ -5,7 +5,7 @@ import { endpointOf } from "../endpoint.ts";
 import { dmErrors } from "../errors.ts";
 import { LogOrder } from "../sync/core/log-order.ts";
 import { sourceSeconds } from "../sync/source-link.ts";
-import { positionAtTime, secondsOf } from "../sync/start-time.ts";
+import { loggedSeconds, positionAtTime, secondsOf } from "../sync/start-time.ts";
 import type { ReplicationOptions } from "./addition.ts";
 import { isPast, parseUntil } from "./core/until.ts";
 import { createGate } from "./gate.ts";
@@ -35,7 +35,7 @@ async function runUntilTime(options: ReplicationOptions, runner: UnitRunner, tex
   const seconds = await secondsOf(text, source, signal);
   let hasMetLater = false;
   const unit = await options.openMain({
-    gate: createGate(throttle, (_, next) => (hasMetLater = next !== null && next.timestamp >= seconds)),
+    gate: createGate(throttle, (_, next) => (hasMetLater = next !== null && loggedSeconds(next) >= seconds)),
   });
   // An idle source sends no later transaction.
   const isIdleAtEnd = async (own: AbortSignal) => {
@@ -63,7 +63,7 @@ async function includesTime(
   try {
     const { position: start } = await positionAtTime(world, time, { connection, endpoint, serverId: 0 }, signal);
     for await (const events of openBinlogStream(world, endpoint, { serverId: 0, start, by: "position", untilEnd: true, signal })) {
-      const first = events.find(({ kind, timestamp }) => kind === "gtid" && timestamp >= seconds);
+      const first = events.find((event) => event.kind === "gtid" && loggedSeconds(event) >= seconds);
       if (first !== undefined) return byFile.reaches(end, first.end);
     }
   } catch (error) {

@@ -4,7 +4,7 @@
  *   YYYY-MM-DD hh:mm:ss   or with T between   then: nothing (the source's time zone), Z, ±hh:mm or ±hhmm
  */
 import type { World } from "@skein/base";
-import { type Connection, comparePositions, type MysqlEndpoint, openBinlogStream, type Position } from "@skein/mysql";
+import { type BinlogEvent, type Connection, comparePositions, type MysqlEndpoint, openBinlogStream, type Position } from "@skein/mysql";
 import { dmErrors } from "../errors.ts";
 import { textLiteral } from "../target/core/meta-tables.ts";
 import { parseStartTime } from "./core/start-time-text.ts";
@@ -58,11 +58,17 @@ export async function positionAtTime(
   for await (const events of read(boundary)) {
     for (const event of events) {
       const isHead = event.kind === "format" || event.kind === "rotate" || event.kind === "previousGtids";
-      if (event.timestamp >= seconds && !isHead) return { position: boundary, isEarliest };
+      if (loggedSeconds(event) >= seconds && !isHead) return { position: boundary, isEarliest };
       if (event.endsTransaction || event.kind === "previousGtids") boundary = event.end;
     }
   }
   throw dmErrors.startTimeTooLate([startTime]);
+}
+
+/** MySQL stamps events with the start of their statement, and only the GTID event tells when a long one committed. */
+export function loggedSeconds(event: BinlogEvent): number {
+  const committedUs = event.kind === "gtid" ? event.originalCommitTimestampUs : null;
+  return Math.max(event.timestamp, Number((committedUs ?? 0n) / 1_000_000n));
 }
 
 function headOf(file: string): Position {
