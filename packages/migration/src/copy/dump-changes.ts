@@ -9,13 +9,15 @@ import { endpointOf } from "../endpoint.ts";
 import { dmErrors } from "../errors.ts";
 import { type LoggingServer, outlineEvent, parseEvent } from "../sync/core/logged-statement.ts";
 import { keyOf } from "../sync/core/table-key.ts";
-import { concernedNames } from "../sync/core/written-statement.ts";
+import { concernedNames, type PlaceName } from "../sync/core/written-statement.ts";
 import { LogHistory } from "../sync/log-history.ts";
 import { commentVersion } from "../sync/server-defaults.ts";
 import type { SourceTable } from "./source.ts";
 
 interface Dumped {
   readonly tables: readonly SourceTable[];
+  /** Those that were gone when their turn came, by `keyOf`. */
+  readonly missed: ReadonlySet<string>;
   readonly start: Position;
   /** Read while the snapshot is still open. */
   readonly end: Position;
@@ -26,7 +28,7 @@ export async function refuseChangedTables(
   world: World,
   from: DbConfig,
   source: Connection,
-  { tables, start, end }: Dumped,
+  { tables, missed, start, end }: Dumped,
   signal: AbortSignal,
 ): Promise<void> {
   if (comparePositions(start, end) === 0) return;
@@ -39,14 +41,21 @@ export async function refuseChangedTables(
     if (event.kind === "rows") written.add(keyOf(event.table.schema, event.table.table));
     if (event.kind !== "query" || event.role !== "statement") continue;
     const outline = outlineEvent(event, server);
+    if (outline?.what === "drop table" || outline?.what === "create table") {
+      // The dump lacks a dropped table. That is right unless it has rows to replay, or is back.
+      const matters = (key: string) => missed.has(key) && (outline.what === "create table" || written.has(key));
+      const lost = concernedNames(outline, event.schema).find(({ schema, name }) => matters(keyOf(schema, name)));
+      if (lost !== undefined) throw changedDuringDump(lost, "dropped");
+    }
     if (outline?.what !== "alter table" && outline?.what !== "rename table") continue;
     const changed = concernedNames(outline, event.schema).find(({ schema, name }) => dumped.has(keyOf(schema, name)));
     if (changed !== undefined && !isRepeatable(event, server, written.has(keyOf(changed.schema, changed.name))))
-      throw dmErrors.dumpRun([
-        `${quoteTable(changed.schema, changed.name)} was renamed or altered during the dump; resume the task to dump again`,
-      ]);
+      throw changedDuringDump(changed, "renamed or altered");
   }
 }
+
+const changedDuringDump = ({ schema, name }: PlaceName, how: string) =>
+  dmErrors.dumpRun([`${quoteTable(schema, name)} was ${how} during the dump; resume the task to dump again`]);
 
 /** They only add something, or change defaults and options. */
 const harmlessChanges: ReadonlySet<AlterChange["kind"]> = new Set([

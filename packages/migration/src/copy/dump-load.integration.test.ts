@@ -100,7 +100,9 @@ describe.each([
     await dump.run(never);
     await source.sql("DROP DATABASE m");
     await target.sql("DROP DATABASE IF EXISTS dm_meta");
-    await loadAll();
+    expect(await loadAll()).toMatchObject({
+      load: { warnings: [{ code: 34034, detail: expect.stringContaining("read `m`.`plain` without") }] },
+    });
     const later = "SELECT cp_table FROM dm_meta.t_copy_table WHERE high_pos > low_pos";
     expect(await target.sql(later)).toEqual([{ cp_table: "plain" }]);
   });
@@ -118,6 +120,20 @@ describe.each([
     await using widened = createDumpUnit(world, config({ mode: "dump" }, "-T w.a"), widen);
     await expect(widened.run(never)).rejects.toMatchObject({ code: 32001 });
     await source.sql("DROP DATABASE w");
+  });
+
+  test.each([
+    ["DROP TABLE w.a", "DO 0", null],
+    ["INSERT w.a VALUES (1); DROP TABLE w.a", "DO 0", "`w`.`a` was dropped"],
+    ["DROP TABLE w.a", "CREATE TABLE w.a (a INT)", "`w`.`a` was dropped"],
+  ])("lack a table only if nothing needs it: %s, and after its turn %s", async (before, after, refusal) => {
+    await source.sql("CREATE DATABASE w; CREATE TABLE w.a (a INT); CREATE TABLE w.b (a INT)");
+    const steps = [before, after];
+    const step = async () => void (await source.sql(steps.shift() ?? "DO 0"));
+    await using dump = createDumpUnit(world, config({ mode: "dump" }, "-t 1 -T w.a,w.b"), step);
+    const outcome = await dump.run(never).then(() => null, String);
+    await source.sql("DROP DATABASE w");
+    expect(outcome).toEqual(refusal === null ? null : expect.stringContaining(refusal));
   });
 
   test("have a table that is created while the snapshot waits for its lock", async () => {

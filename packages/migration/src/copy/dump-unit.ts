@@ -7,6 +7,7 @@ import { endpointOf } from "../endpoint.ts";
 import { dmErrors, isServerFault } from "../errors.ts";
 import { createTableFilter, type TableFilter } from "../filter/core/table-filter.ts";
 import { createdSecondsOf, readSourceLog } from "../relay/source-log.ts";
+import { keyOf } from "../sync/core/table-key.ts";
 import { hasJsonTable } from "../sync/server-defaults.ts";
 import type { Landmark } from "../target/checkpoint-store.ts";
 import { bytesOf, textLiteral } from "../target/core/meta-tables.ts";
@@ -53,6 +54,7 @@ class DumpUnit implements Unit {
   readonly #cut = new AbortController();
   #ended: Promise<void> = Promise.resolve();
   #tables: readonly SourceTable[] = [];
+  readonly #missed = new Set<string>();
   #hasOtherEngines = false;
   #completed = 0;
   #rows = 0;
@@ -144,7 +146,13 @@ class DumpUnit implements Unit {
     const end = await endOfLog(control, signal);
     // Without a landmark, the account may not read the binlog.
     if (landmark !== undefined)
-      await refuseChangedTables(this.#world, this.#config.from, control, { tables: this.#tables, start: position, end }, signal);
+      await refuseChangedTables(
+        this.#world,
+        this.#config.from,
+        control,
+        { tables: this.#tables, missed: this.#missed, start: position, end },
+        signal,
+      );
     const after = snapshot.isExact ? null : end;
     const afterOtherEngines = snapshot.isExact && this.#hasOtherEngines ? end : undefined;
     // Last: a folder with metadata is a whole dump.
@@ -192,7 +200,10 @@ class DumpUnit implements Unit {
   ): Promise<void> {
     const { clock } = this.#world;
     const source = await readDefinition(connection, schema, table, signal);
-    if (source === null) return; // dropped since it was listed
+    if (source === null) {
+      this.#missed.add(keyOf(schema, table));
+      return;
+    }
     const exact = withFloatDefaults(source.create, await exactFloatDefaults(connection, source.definition, signal));
     const create = withReferenceSystems(exact, await referenceSystems(connection, source, signal));
     await folder.write(dumpFileName({ kind: "table", schema, table }), `${fileHead}SET FOREIGN_KEY_CHECKS=0;\n${create};\n`);

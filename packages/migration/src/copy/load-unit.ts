@@ -4,7 +4,15 @@
  */
 
 import { type CodedError, TaskGroup, type World } from "@skein/base";
-import { formatPosition, type Position, quoteByteString, quoteIdentifier, quoteTable, type TableDefinition } from "@skein/mysql";
+import {
+  comparePositions,
+  formatPosition,
+  type Position,
+  quoteByteString,
+  quoteIdentifier,
+  quoteTable,
+  type TableDefinition,
+} from "@skein/mysql";
 import { jsonRisks } from "../check/core/value-risks.ts";
 import { isUrl } from "../config/object-url.ts";
 import type { SubtaskConfig } from "../config/subtask-config.ts";
@@ -292,7 +300,10 @@ class LoadUnit implements Unit {
       await linkForeignKeys(target, definition, route, signal);
     }
     if (this.#config.mode !== "load&sync")
-      this.#differences = await tableDifferences({ target, flavor, log: this.#log }, tables.values(), signal);
+      this.#differences = [
+        ...(metadata === null ? [] : momentWarnings(metadata, tables.values())),
+        ...(await tableDifferences({ target, flavor, log: this.#log }, tables.values(), signal)),
+      ];
     if (metadata !== null) await this.#saveWatermarks(target, metadata, tables, flavor);
     await saveDump(target, checkpoint, dump, "loaded");
     return true;
@@ -445,16 +456,31 @@ class LoadUnit implements Unit {
   ): Promise<void> {
     const store = createCopyStore(target, this.#config, flavor);
     const at = { state: "finished" as const, low: metadata.position, high: metadata.after ?? metadata.position };
-    const highOf = (definition: TableDefinition) =>
-      tableKind(definition) === "table" && ignoresSnapshots(definition) ? (metadata.afterOtherEngines ?? at.high) : at.high;
     const statements = [
       store.saveTable({ schema: "", table: "", ...at, definition: null, landmark: metadata.landmark, isTargetOurs: false }),
       ...[...tables.values()].map(({ schema, table, definition, place }) =>
-        store.saveTable({ schema, table, ...at, high: highOf(definition), definition, isTargetOurs: place.isNew }),
+        store.saveTable({ schema, table, ...at, high: readUntil(metadata, definition), definition, isTargetOurs: place.isNew }),
       ),
     ];
     await saveAll(target, statements);
   }
+}
+
+/** The table's rows may have changes up to here. */
+function readUntil({ position, after, afterOtherEngines }: DumpMetadata, definition: TableDefinition): Position {
+  return (tableKind(definition) === "table" && ignoresSnapshots(definition) ? afterOtherEngines : null) ?? after ?? position;
+}
+
+/** Not stored: if the task goes on to replicate, that brings the tables to one moment. */
+function momentWarnings(metadata: DumpMetadata, tables: Iterable<LoadedTable>): CodedError[] {
+  const [first, ...others] = [...tables].filter(
+    ({ definition }) => comparePositions(readUntil(metadata, definition), metadata.position) > 0,
+  );
+  if (first === undefined) return [];
+  const names = quoteTable(first.schema, first.table) + (others.length === 0 ? "" : ` and ${others.length} more`);
+  return [
+    dmErrors.dumpFileInDoubt(["metadata", `shows that the source was written to during the dump, which read ${names} without a snapshot`]),
+  ];
 }
 
 /** The dump tool's session settings are ignored; the loader uses its own. */

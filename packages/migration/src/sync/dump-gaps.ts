@@ -48,7 +48,8 @@ async function undumpedTables({ source, history, filter, copy, start }: DumpGapF
   // The statement may spell a name in another case than the server lists it.
   const open = new Map(lacking.map((name) => [name.toLowerCase(), name]));
   if (open.size === 0) return [];
-  for await (const event of history.since({ ...start, gtidSet: null }, signal)) {
+  // The dump may be from a replica, whose files are its own.
+  for await (const event of history.since(start, signal, start.gtidSet === null ? "position" : "gtid")) {
     if (event.kind !== "query") continue;
     const outline = outlineEvent(event, { flavor, sourceVersion: commentVersion(source.serverVersion) });
     if (outline === null) continue;

@@ -83,8 +83,8 @@ export class LogHistory {
   }
 
   /** Reads the binlog from there to its current end. */
-  since(start: Position, signal: AbortSignal): AsyncGenerator<BinlogEvent, void, void> {
-    return this.#read(start, signal);
+  since(start: Position, signal: AbortSignal, by: "position" | "gtid" = "position"): AsyncGenerator<BinlogEvent, void, void> {
+    return this.#read(start, signal, by);
   }
 
   async *#transaction(start: Position, signal: AbortSignal): AsyncGenerator<BinlogEvent, void, void> {
@@ -94,8 +94,8 @@ export class LogHistory {
     }
   }
 
-  async *#read(start: Position, signal: AbortSignal): AsyncGenerator<BinlogEvent, void, void> {
-    const options = { serverId: readerServerId, start, by: "position", untilEnd: true, relay: this.#relay, signal } as const;
+  async *#read(start: Position, signal: AbortSignal, by: "position" | "gtid" = "position"): AsyncGenerator<BinlogEvent, void, void> {
+    const options = { serverId: readerServerId, start, by, untilEnd: true, relay: this.#relay, signal } as const;
     for await (const events of openRelayedStream(this.#world, this.#endpoint, options)) yield* events;
   }
 }
