@@ -104,6 +104,7 @@ export {
   canonicalCollation,
   type DdlDialect,
   defaultCollation,
+  encodingOf,
   mapCharset,
   mapCollation,
 } from "./ddl/core/collations.ts";

@@ -1,5 +1,13 @@
 /** Stops a copy or a load at a value that the target would change without an error. */
-import { type ColumnDefinition, parseTextRow, quoteTable, type RowPacketBatch, type TableDefinition, typeFacts } from "@skein/mysql";
+import {
+  type ColumnDefinition,
+  encodingOf,
+  parseTextRow,
+  quoteTable,
+  type RowPacketBatch,
+  type TableDefinition,
+  typeFacts,
+} from "@skein/mysql";
 import { dmErrors } from "../errors.ts";
 import { textOf } from "../target/core/meta-tables.ts";
 import { changesValue, hasHiddenDigits, replacesNull, valuesNotHeld } from "../target/core/strictness.ts";
@@ -123,7 +131,7 @@ function bitChecks({ type: own }: ColumnDefinition, { name, type: there }: Colum
 /** A dump does not say which charset its text has, so the target would take the bytes for text in its own. */
 function charsetChecks({ type: own }: ColumnDefinition, { name, type: there }: ColumnDefinition): ValueCheck[] {
   const { family } = typeFacts[own.name];
-  const charsets = [own.charset ?? "binary", there.charset ?? "binary"].map((charset) => charset.replace(/^utf8(?:mb[34])?$/, "utf8"));
+  const charsets = [own.charset ?? "binary", there.charset ?? "binary"].map(encodingOf);
   if ((family !== "text" && family !== "members") || charsets[0] === charsets[1] || charsets.includes("binary")) return [];
   const differing = charsets.some((charset) => /^(?:ucs2|utf16|utf32)/.test(charset)) ? /[^]/ : /[\x80-\xff]/;
   const errorOf = () => dmErrors.valueChanged([name, `of a dump file: a load does not convert ${own.charset} to ${there.charset}`]);

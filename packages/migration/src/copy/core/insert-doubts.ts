@@ -3,6 +3,7 @@ import {
   type ByteString,
   type ColumnDefinition,
   type ExecuteResult,
+  encodingOf,
   isRowEnd,
   isRowStart,
   quoteIdentifier,
@@ -66,9 +67,8 @@ export function insertDoubts(
 export function settingDoubts(statement: ByteString, { schema, table, definition: { columns } }: FileTable): Doubt[] {
   const own = quoteTable(schema, table);
   const doubts: Doubt[] = [];
-  const family = (charset: string) => charset.toLowerCase().replace(/^utf8mb.$/, "utf8");
-  const names = family(/\bNAMES\s+'?(\w+)/i.exec(statement)?.[1] ?? "binary");
-  const other = columns.find(({ type }) => !["binary", "ascii", names].includes(family(type.charset ?? "binary")));
+  const names = encodingOf(/\bNAMES\s+'?(\w+)/i.exec(statement)?.[1] ?? "binary");
+  const other = columns.find(({ type }) => !["binary", "ascii", names].includes(encodingOf(type.charset ?? "binary")));
   if (names !== "binary" && other !== undefined)
     doubts.push({
       key: `${own} charset`,

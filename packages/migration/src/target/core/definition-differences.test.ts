@@ -126,3 +126,11 @@ test("a cascading key needs the extracted column that tells the shards' ids apar
   for (const target of [right, child(", s CHAR", "", "")]) expect(crossShardCascades(source, target, router)).toEqual([]);
   expect(definitionDifferences(source, withoutExtracted(right, router.route("d", "c")), { source: "mysql", target: "mysql" })).toEqual([]);
 });
+
+test("a foreign key that the target has twice is a difference", () => {
+  const table = (...names: string[]) =>
+    `(a int, KEY a (a), ${names.map((name) => `CONSTRAINT ${name} FOREIGN KEY (a) REFERENCES p (a)`).join()})`;
+  expect(differences(["mysql", table("f")], ["mysql", table("f", "g")])).toEqual([
+    expect.stringContaining("has 1 of these and the target 2"),
+  ]);
+});

@@ -158,7 +158,12 @@ function constraintDifferences(source: TableDefinition, target: TableDefinition)
       ? `check ${check.name}, which is not enforced, is only in the source`
       : otherName("check", check, twins);
   });
-  return [...keys, ...checks];
+  const [own, other] = [source, target].map(({ foreignKeys }) => Map.groupBy(foreignKeys, keyLabel));
+  const doubled = [...(own ?? [])].flatMap(([label, { length }]) => {
+    const count = other?.get(label)?.length ?? length;
+    return count === length ? [] : `${label}: the source has ${length} of these and the target ${count}`;
+  });
+  return [...keys, ...doubled, ...checks];
 }
 
 function otherName(kind: string, own: { readonly name: string }, twins: readonly { readonly name: string }[]): string[] {

@@ -52,6 +52,11 @@ export function canonicalCharset(name: string): string {
   return lower === "utf8" ? "utf8mb3" : lower;
 }
 
+/** The same for charsets that write a character with the same bytes: `utf8` for `utf8mb3` and `utf8mb4`. */
+export function encodingOf(charset: string): string {
+  return charset.toLowerCase().replace(/^utf8mb[34]$/, "utf8");
+}
+
 /** `utf8_bin` → `utf8mb3_bin`, lower case. */
 export function canonicalCollation(name: string): string {
   const lower = name.toLowerCase();
