@@ -223,9 +223,10 @@ describe.each([
     const task = subtask({ name: "once", blockAllowList: only("once"), routes: [{ ...route("t", "once"), targetTable: "once" }] });
     await using copy = createCopyUnit(world, task, { worker: "w" });
     await copy.run(new AbortController().signal);
-    const codes = async (mode: "all" | "full", removesMeta = false) =>
+    const codes = async (mode: "all" | "full" | "load&sync", removesMeta = false) =>
       (await checkTask(world, [{ ...task, mode }], { removesMeta })).text.match(/(?<=code=)\d+/g) ?? [];
     expect(await codes("full")).toEqual(["26117"]);
+    expect(await codes("load&sync")).toContain("26113");
     await server.sql("TRUNCATE target_db.once");
     expect(await codes("all")).toEqual(["26116"]);
     expect(await codes("all", true)).toEqual([]);
@@ -235,6 +236,9 @@ describe.each([
     await using target = await openConnection(world, endpointOf(task.to), { mode: "text" });
     await saveScope(target, { ...task, blockAllowList: only("shop") }, "used_scope", new AbortController().signal);
     expect(await codes("all")).toEqual([]);
+    await server.sql("TRUNCATE dm_meta.once_used_scope");
+    await saveScope(target, { ...task, routes: [] }, "used_scope", new AbortController().signal);
+    expect(await codes("all"), "after another route").toEqual([]);
   });
 
   test("indexes that an abandoned copy has not built are named, unless that copy continues", async () => {

@@ -16,7 +16,7 @@ import {
 } from "@skein/mysql";
 import type { SubtaskConfig } from "../config/subtask-config.ts";
 import { parseExtraArguments } from "../copy/core/extra-args.ts";
-import { leanestRowImage, logsCascades } from "../copy/source.ts";
+import { leanestRowImage, logsEveryCascade } from "../copy/source.ts";
 import { endpointOf } from "../endpoint.ts";
 import { dmErrors } from "../errors.ts";
 import { routedTables } from "../filter/core/table-selection.ts";
@@ -396,7 +396,7 @@ async function dumpPrivilegeProblems(source: Source, signal: AbortSignal): Promi
   const { subtask, connection, grants, tables } = source;
   const { consistency } = parseExtraArguments(subtask.dumper.extraArgs);
   const rowImage = doesSync(subtask) ? await leanestRowImage(connection, signal) : "FULL";
-  const facts = { flavor: connection.flavor, consistency, tables, rowImage, logsCascades: await logsCascades(connection, signal) };
+  const facts = { flavor: connection.flavor, consistency, tables, rowImage, logsCascades: await logsEveryCascade(connection, signal) };
   const lacking = lackingForCopy(grants, { ...facts, isDump: subtask.mode === "dump" });
   if (lacking.length > 0) return fail(lacking.join(""));
   // Servers do not list the tables that an account has no privilege on.

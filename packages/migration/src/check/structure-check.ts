@@ -20,8 +20,7 @@ import {
   targetProblems,
   unevenShardProblems,
 } from "./core/structure.ts";
-import { cascadeRisks, jsonRisks, partitionRisks, relayedCascadeRisks, valueRisks } from "./core/value-risks.ts";
-import { visibleRole } from "./replicated-changes.ts";
+import { cascadeRisks, jsonRisks, partitionRisks, valueRisks } from "./core/value-risks.ts";
 import { type RoutedSchema, readRoutedSchemas, schemaRisks } from "./schema-defaults.ts";
 import { overruledEntries, readTables, type Source, unmatchedEntries, variable } from "./source-facts.ts";
 import { begunTables, earlierCopyRisks, leftoverRisks, writtenTableRisks } from "./target-contents.ts";
@@ -67,7 +66,6 @@ export async function structureProblems(
     const servers = [connection, target];
     const losesJsonTypes = servers.every(({ flavor }) => flavor === "mysql") && !servers.every(hasJsonTable);
     const hasCascades = await logsCascades(connection, signal);
-    const relaysCascades = replicates && hasCascades && (await visibleRole(connection, signal)) !== "primary";
     const hasOwnCascades = hasCascades || (await logsCascades(target, signal));
     const cascadesDiffer = replicates && !hasCascades && hasOwnCascades;
     if (cascadesDiffer) links.push(...deleteLinks(definitions));
@@ -98,7 +96,6 @@ export async function structureProblems(
         ...versionRisks(own.definition, there, connection, target),
         ...(losesJsonTypes ? jsonRisks(own.definition, there) : []),
         ...(replicates && !hasCascades ? cascadeRisks(own.definition, isMigrated) : []),
-        ...(relaysCascades ? relayedCascadeRisks(own.definition) : []),
         ...(hasOwnCascades ? keyOrderRisks(own.definition, cascadesDiffer) : []),
         ...(cascadesDiffer ? memberCascadeRisks(own.definition) : []),
         ...(replicates ? filterRisks(own.definition, there, hasCascades) : []),
@@ -117,9 +114,9 @@ export async function structureProblems(
     }
   }
   const fold = nameFolding(await readServerDefaults(target, signal));
-  const { sameTables, triggers } = await writtenTableRisks(target, new Set(written.keys()), fold, signal);
+  const { sameTables, programs } = await writtenTableRisks(target, new Set(written.keys()), fold, signal);
   for (const { message } of sameTables) problems.push({ severity: "fail", short_error: message });
-  const contents = [...missedCascadeRisks(links), ...triggers];
+  const contents = [...missedCascadeRisks(links), ...programs];
   if (replicates && sources.some(({ subtask }) => subtask.syncer.safeMode))
     for (const name of merged) contents.push(dmErrors.safeModeMerges([name]));
   for (const source of continues ? sources : []) contents.push(...(await earlierCopyRisks(source, target, signal)));

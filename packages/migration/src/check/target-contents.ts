@@ -1,8 +1,9 @@
 /** What the target's existing tables bring with them that would make their rows differ from the source's. */
 import type { CodedError } from "@skein/base";
-import { type Connection, MysqlServerError, quoteTable, quoteText } from "@skein/mysql";
+import { type Connection, MysqlServerError, quoteIdentifier, quoteTable, quoteText } from "@skein/mysql";
 import type { SubtaskConfig } from "../config/subtask-config.ts";
 import { dmErrors } from "../errors.ts";
+import type { Route } from "../filter/core/router.ts";
 import { routedTables, selectionOf } from "../filter/core/table-selection.ts";
 import { loadScopes } from "../live/saved-scopes.ts";
 import { hasRows, metaName } from "../live/servers.ts";
@@ -12,7 +13,7 @@ import type { Source } from "./source-facts.ts";
 type Server = Pick<Connection, "query">;
 
 /**
- * Triggers on the tables that a task writes, and names among those that mean one table in the target.
+ * Triggers on the tables that a task writes, events in their schemas, and names among those that mean one table in the target.
  * `tables`: quoted names. `decode`: for a connection that returns bytes.
  */
 export async function writtenTableRisks(
@@ -21,7 +22,7 @@ export async function writtenTableRisks(
   fold: NameFolding,
   signal: AbortSignal,
   decode = (text: string) => text,
-): Promise<{ readonly sameTables: CodedError[]; readonly triggers: CodedError[] }> {
+): Promise<{ readonly sameTables: CodedError[]; readonly programs: CodedError[] }> {
   const spellings = Map.groupBy(tables, fold);
   const sameTables = [...spellings.values()].flatMap((names) => (names.length > 1 ? dmErrors.sameTargetTable([names.toSorted()]) : []));
   const sql = "SELECT EVENT_OBJECT_SCHEMA, EVENT_OBJECT_TABLE, TRIGGER_NAME FROM information_schema.TRIGGERS";
@@ -30,7 +31,13 @@ export async function writtenTableRisks(
     const name = quoteTable(schema, table);
     return spellings.has(fold(name)) ? dmErrors.targetTrigger([trigger, name]) : [];
   });
-  return { sameTables, triggers };
+  const running = "SELECT EVENT_SCHEMA, EVENT_NAME FROM information_schema.EVENTS WHERE STATUS = 'ENABLED' AND @@event_scheduler = 'ON'";
+  const events = (await rowsOrNone(target, running, signal)).flatMap((row) => {
+    const [schema = "", event = ""] = row.map((cell) => decode(cell ?? ""));
+    const prefix = fold(`${quoteIdentifier(schema)}.`);
+    return spellings.keys().some((name) => name.startsWith(prefix)) ? dmErrors.targetEvent([quoteTable(schema, event)]) : [];
+  });
+  return { sameTables, programs: [...triggers, ...events] };
 }
 
 export async function leftoverRisks(target: Connection, tables: ReadonlySet<string>, signal: AbortSignal): Promise<CodedError[]> {
@@ -59,11 +66,12 @@ export async function earlierCopyRisks(origin: Source, target: Connection, signa
   const filled = [...(await select("copy_chunk", "row_count > 0")), ...loaded];
   const copied = new Set(filled.map(([schema, table]) => quoteTable(schema ?? "", table ?? "")));
   for (const server of [connection, target]) await limitLockWaits(server, signal);
-  // A table that the task has run without is copied when it comes back.
+  // A table that the task has run without, or with another route, is copied again.
   const used = (await hasRecord("used_scope")) ? (await loadScopes(target, subtask, "used_scope", signal)).map(selectionOf) : [];
   const risks: CodedError[] = [];
   for (const { schema, table, route } of routedTables(origin)) {
-    if (used.some(({ filter }) => !filter.tableAllowed(schema, table))) continue;
+    if (used.some(({ filter, router }) => !filter.tableAllowed(schema, table) || !isSamePlace(router.route(schema, table), route)))
+      continue;
     const [from, to] = [quoteTable(schema, table), quoteTable(route.schema, route.table)];
     if (copied.has(from) && (await hasRowsIfTold(target, to, signal)) === false && (await hasRowsIfTold(connection, from, signal)) === true)
       risks.push(dmErrors.emptiedTable([to]));
@@ -79,6 +87,9 @@ export async function begunTables({ subtask }: Source, target: Connection, signa
       `SELECT cp_schema, cp_table FROM ${metaName(subtask, suffix)} WHERE id = ${quoteText(subtask.sourceId)} AND ${condition}`,
       signal,
     );
+  // A load does not continue what a copy has begun.
+  if ((subtask.mode === "load" || subtask.mode === "load&sync") && (await select("loader_checkpoint", "TRUE LIMIT 1")).length === 0)
+    return new Set();
   const rows = [
     ...(await select("copy_table", "(target_is_ours = 1 OR state <> 'waiting')")),
     ...(await select("loader_checkpoint", "`offset` > 0")),
@@ -93,12 +104,13 @@ export function overlapRisks(origin: Source, others: readonly SubtaskConfig[]): 
     if (other.name === name || other.sourceId !== sourceId || other.to.host !== to.host || other.to.port !== to.port) return [];
     const { filter, router } = selectionOf(other);
     return routedTables(origin).flatMap(({ schema, table, route }) => {
-      const there = router.route(schema, table);
-      const isSame = filter.tableAllowed(schema, table) && there.schema === route.schema && there.table === route.table;
+      const isSame = filter.tableAllowed(schema, table) && isSamePlace(router.route(schema, table), route);
       return isSame ? dmErrors.sharedWithTask([quoteTable(schema, table), other.name]) : [];
     });
   });
 }
+
+const isSamePlace = (one: Route, other: Route) => one.schema === other.schema && one.table === other.table;
 
 /** A locked table must not hold up the prechecks. */
 const limitLockWaits = (server: Server, signal: AbortSignal) => rowsOrNone(server, "SET SESSION lock_wait_timeout = 1", signal);

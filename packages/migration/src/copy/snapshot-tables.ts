@@ -18,7 +18,7 @@ import { outOfMoment, sharedSnapshots, snapshotGroups, type TableFacts } from ".
 import { isRead } from "./core/table-state.ts";
 import { SharedSnapshot } from "./shared-snapshot.ts";
 import { openLocked, openSnapshot } from "./snapshot.ts";
-import { leanestRowImage, logsCascades, openSource, readDefinition, type SourceDefinition } from "./source.ts";
+import { leanestRowImage, logsEveryCascade, openSource, readDefinition, type SourceDefinition } from "./source.ts";
 import { type Admission, sourceWork } from "./source-link.ts";
 import { targetHasStricterKey } from "./structures.ts";
 import { clearTable } from "./table-place.ts";
@@ -49,7 +49,7 @@ export async function planSnapshots(
   signal: AbortSignal,
 ): Promise<SnapshotPlan[]> {
   const present = run.tables.filter(({ kind, row }) => kind === "table" && row.state !== "gone");
-  const keysMatter = consistency !== "none" && !(await sourceWork(() => logsCascades(connection, signal), signal));
+  const keysMatter = consistency !== "none" && !(await sourceWork(() => logsEveryCascade(connection, signal), signal));
   const rowImage = run.config.mode === "full" ? "FULL" : await sourceWork(() => leanestRowImage(connection, signal), signal);
   const facts: (TableFacts & { readonly of: CopyTable; readonly isLocked: boolean })[] = [];
   for (const [table, source] of await readDefinitions(present, connection, signal)) {

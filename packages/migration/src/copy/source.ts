@@ -15,6 +15,7 @@ import {
   quoteIdentifier,
   type TableDefinition,
 } from "@skein/mysql";
+import { visibleRole } from "../check/replicated-changes.ts";
 import type { DbConfig } from "../config/subtask-config.ts";
 import { endpointOf } from "../endpoint.ts";
 import { dmErrors } from "../errors.ts";
@@ -35,6 +36,11 @@ export async function openSource(world: World, db: DbConfig, signal: AbortSignal
   const connection = await openConnection(world, endpointOf(db), { mode: "bytes", signal, session: sourceSession });
   try {
     await connection.execute("SET SESSION TRANSACTION ISOLATION LEVEL REPEATABLE READ", signal);
+    // A read takes as long as the target needs for its rows.
+    await connection.execute(
+      connection.flavor === "mariadb" ? "SET max_statement_time = 0" : "/*!50708 SET max_execution_time = 0 */",
+      signal,
+    );
     return connection;
   } catch (error) {
     connection.destroy();
@@ -240,6 +246,11 @@ export async function logsCascades(
   if (connection.flavor !== "mysql" || Number(major) * 100 + Number(minor) < 906) return false;
   const { rows } = await connection.query("SHOW GLOBAL VARIABLES LIKE 'innodb_native_foreign_keys'", signal);
   return rows[0]?.[1] !== "ON";
+}
+
+/** A replica runs the cascades of an older primary without logging them. */
+export async function logsEveryCascade(connection: Connection, signal: AbortSignal): Promise<boolean> {
+  return (await logsCascades(connection, signal)) && (await visibleRole(connection, signal)) === "primary";
 }
 
 /** The most reduced `binlog_row_image` of the server and, where the account can see them, of its sessions. */

@@ -172,6 +172,11 @@ export const commonErrors = {
       `the target's trigger ${trigger} on ${table} will run for every migrated row, and may change it or repeat its work`,
     "Please drop the trigger, and create it again when you switch over.",
   ),
+  targetEvent: check(
+    26137,
+    (event: string) => `the target's event ${event} is enabled, and may change migrated rows or repeat the work of the source's`,
+    "Please run `ALTER EVENT … DISABLE` in the target, and enable it again when you switch over.",
+  ),
   targetNotEmpty: check(
     26113,
     (table: string) =>

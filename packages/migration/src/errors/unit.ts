@@ -67,11 +67,6 @@ export const unitErrors = {
     (column: string) => `decimals, dates and binary values inside JSON column ${column} become doubles and strings in the target`,
     "No action is needed if the documents were written as text. Otherwise please use MySQL 8.0.17 or later on both sides and no other tool's dump, or a LONGTEXT column in the target.",
   ),
-  relayedCascades: check(
-    26137,
-    (table: string) => `cascades into ${table} do not reach the target if the source replicates from a primary that does not log them`,
-    "If that primary is older than MySQL 9.6 or has `innodb_native_foreign_keys = ON`, please start the source with that setting, or read from the primary.",
-  ),
   sessionDependentPart: check(
     26136,
     (part: string, settings: string) => `${part} may depend on ${settings}, and the task writes in UTC with the target's other settings`,

@@ -162,11 +162,28 @@ test("warns of a structure that an ALTER outside the binlog has outdated", async
   expect(await doubtsOf(config)).toMatchObject([{ code: 36187, detail: expect.stringContaining("in e, y, x, s") }]);
 });
 
-// The replica is never started, so nothing connects to the primary that is named.
-test("warns of cascades once a source that logs its own has become a replica", async () => {
-  const copied = "CREATE TABLE t (id INT PRIMARY KEY, p INT, FOREIGN KEY (p) REFERENCES t (id) ON DELETE CASCADE)";
-  const config = await prepare(mysql, mysql8, { copied, logged: "DO 0" });
-  expect(await doubtsOf(config)).toEqual([]);
-  await mysql.sql(`CHANGE REPLICATION SOURCE TO SOURCE_HOST = '127.0.0.1', SOURCE_PORT = ${mysql8.port}`);
-  expect(await doubtsOf(config)).toMatchObject([{ code: 26137 }]);
+test("repeats the cascades that a promoted replica got from an older primary, between those that it logs", async () => {
+  await using replica = await startMysql(world, { settings: { "gtid-mode": "OFF_PERMISSIVE" } });
+  const copied = `CREATE TABLE t (id INT PRIMARY KEY, p INT, FOREIGN KEY (p) REFERENCES t (id) ON DELETE CASCADE);
+    INSERT t VALUES (1, NULL), (2, 1), (3, NULL), (4, 3), (5, NULL)`;
+  const { meta } = await prepare(mysql8, other, { copied, logged: "DELETE FROM t WHERE id = 1" });
+  const [end] = await mysql8.sql("SHOW MASTER STATUS");
+  const logged = `INSERT t VALUES (6, 1);
+    CHANGE REPLICATION SOURCE TO SOURCE_HOST = '127.0.0.1', SOURCE_PORT = ${mysql8.port}, SOURCE_USER = '${mysql8.user}',
+      SOURCE_PASSWORD = '${mysql8.password}', GET_SOURCE_PUBLIC_KEY = 1, SOURCE_SSL = 0,
+      SOURCE_LOG_FILE = '${meta?.binlogName}', SOURCE_LOG_POS = ${meta?.binlogPos}, SOURCE_AUTO_POSITION = 0;
+    START REPLICA; DO SOURCE_POS_WAIT('${end?.["File"]}', ${end?.["Position"]}, 30); STOP REPLICA; RESET REPLICA ALL;
+    DELETE FROM t WHERE id = 3`;
+  await catchUp(await prepare(replica, other, { copied, logged }));
+  expect(await other.sql("SELECT id FROM d.t")).toEqual([{ id: "5" }]);
+});
+
+test("warns of a member that was renamed outside the binlog", async () => {
+  const config = await prepare(mariadb, other, {
+    copied: "CREATE TABLE t (id INT PRIMARY KEY, e ENUM('a'))",
+    logged: "INSERT t (id) VALUES (1)",
+  });
+  await catchUp(config);
+  for (const server of [mariadb, other]) await server.sql("SET sql_log_bin = 0; ALTER TABLE d.t MODIFY e ENUM('b')");
+  expect(await doubtsOf(config)).toMatchObject([{ code: 36187 }]);
 });

@@ -150,6 +150,8 @@ async function runSeed(
   });
   const tables: LogReaderOptions["tables"] = {
     cached: () => undefined,
+    repeatsCascades: true,
+    repeatCascades: () => {},
     isCopied: (_schema, table, end, gtid) => order.isCovered({ start: end, end, gtid: gtid ?? null }, watermarks[table]?.low as Position),
     resolve: async ({ table }) => stateOf(table),
   };

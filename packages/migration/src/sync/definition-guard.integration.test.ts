@@ -87,6 +87,21 @@ test("a trigger that the target gets while the task runs is a warning", async ()
   }
 });
 
+test("an event that may run in a migrated schema of the target is a warning", async () => {
+  const prepared = `CREATE EVENT nightly ON SCHEDULE EVERY 1 DAY DO DO 0; CREATE EVENT resting ON SCHEDULE EVERY 1 DAY DISABLE DO DO 0;
+    SET GLOBAL event_scheduler = ON`;
+  const config = await prepare(source, target, { prepared, copied: "CREATE TABLE t (a INT PRIMARY KEY)", logged: "DO 0" });
+  const running = start(config);
+  try {
+    await synced(running, config);
+    await expect
+      .poll(() => comparedWarnings(running), { timeout: 30_000 })
+      .toMatchObject([{ code: 26137, detail: expect.stringContaining("`d`.`nightly`") }]);
+  } finally {
+    await running.kill();
+  }
+});
+
 test("a child is compared again when its parent is renamed out of the task", async () => {
   const config = await prepare(source, target, {
     copied: "CREATE TABLE p (id INT PRIMARY KEY); CREATE TABLE c (p INT, FOREIGN KEY (p) REFERENCES p (id) ON DELETE CASCADE)",

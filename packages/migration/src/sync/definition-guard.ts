@@ -19,8 +19,7 @@ import {
 import type { FilterRisks } from "../check/core/filter-risks.ts";
 import { versionRisks } from "../check/core/generated-risks.ts";
 import { keyOrderRisks, memberCascadeRisks, missedCascadeRisks } from "../check/core/missed-cascades.ts";
-import { cascadeRisks, memberRisks, partitionRisks, relayedCascadeRisks, valueRisks } from "../check/core/value-risks.ts";
-import { visibleRole } from "../check/replicated-changes.ts";
+import { cascadeRisks, memberRisks, partitionRisks, valueRisks } from "../check/core/value-risks.ts";
 import { readRoutedSchemas, schemaRisks } from "../check/schema-defaults.ts";
 import { compareDefinition, type Shown, showTable } from "../compare/definitions.ts";
 import { listTables, logsCascades } from "../copy/source.ts";
@@ -46,7 +45,7 @@ export interface Replication {
   readonly filter: TableFilter;
   /** Other sources may write to the same schemas. */
   readonly isSharded: boolean;
-  readonly tables: Pick<Tables, "isWanted">;
+  readonly tables: Pick<Tables, "isWanted" | "repeatsCascades">;
   /** The structure that rows are read with now. Null if none is known yet, or if shards wait. */
   readonly tracked: (schema: string, table: string) => TableDefinition | null;
   readonly filterRisks: FilterRisks;
@@ -57,8 +56,6 @@ interface SourceFacts {
   readonly serverVersion: string;
   /** Its binlog has them. */
   readonly hasCascades: boolean;
-  /** But not those that come from an older primary. */
-  readonly relaysCascades: boolean;
   /** It leaves them to InnoDB, and the target does not. */
   readonly cascadesDiffer: boolean;
 }
@@ -199,12 +196,7 @@ export class DefinitionGuard {
 
   async #round(replication: Replication, withWarned: boolean, routine: readonly PlaceName[], signal: AbortSignal): Promise<void> {
     const schemasMark = this.#schemasMark;
-    const { read, schemas, end, hasCascades, relaysCascades, serverVersion } = await this.#readSource(
-      replication,
-      withWarned,
-      routine,
-      signal,
-    );
+    const { read, schemas, end, hasCascades, serverVersion } = await this.#readSource(replication, withWarned, routine, signal);
     await this.#untilApplied(replication, end, signal);
     await using target = await this.#connect("target", signal);
     const cascadesDiffer = !hasCascades && (await logsCascades(target, signal));
@@ -215,9 +207,7 @@ export class DefinitionGuard {
       const key = keyOf(place.schema, place.name);
       if (this.#marked.get(key) !== mark) continue;
       const warnings =
-        shown === null
-          ? []
-          : await warningsOf(target, replication, shown, { serverVersion, hasCascades, relaysCascades, cascadesDiffer }, signal);
+        shown === null ? [] : await warningsOf(target, replication, shown, { serverVersion, hasCascades, cascadesDiffer }, signal);
       if (this.#marked.get(key) !== mark) continue;
       this.#marked.delete(key);
       if (shown === null) this.#known.delete(key);
@@ -272,9 +262,8 @@ export class DefinitionGuard {
     }
     const withSchemas = this.#schemasMark !== null || (withWarned && this.#schemaWarnings.length > 0);
     const schemas = !withSchemas ? null : isSharded ? [] : await readRoutedSchemas(source, replication, target.metaSchema, signal, textOf);
-    const hasCascades = await logsCascades(source, signal);
-    const relaysCascades = hasCascades && (await visibleRole(source, signal)) !== "primary";
-    return { read, schemas, hasCascades, relaysCascades, serverVersion: source.serverVersion, end: await currentPosition(source, signal) };
+    const hasCascades = !tables.repeatsCascades && (await logsCascades(source, signal));
+    return { read, schemas, hasCascades, serverVersion: source.serverVersion, end: await currentPosition(source, signal) };
   }
 
   /** Servers print the default of a TIMESTAMP in the session's zone. */
@@ -299,7 +288,7 @@ async function warningsOf(
   target: Connection,
   { router, tables, filterRisks, foldName, tracked }: Replication,
   own: Shown,
-  { serverVersion, hasCascades, relaysCascades, cascadesDiffer }: SourceFacts,
+  { serverVersion, hasCascades, cascadesDiffer }: SourceFacts,
   signal: AbortSignal,
 ): Promise<CodedError[]> {
   const { there, warning } = await compareDefinition(own, target, { router, foldName }, signal);
@@ -317,7 +306,6 @@ async function warningsOf(
     ...(hasCascades || cascadesDiffer ? keyOrderRisks(own.definition, cascadesDiffer) : []),
     ...(cascadesDiffer ? memberCascadeRisks(own.definition) : []),
     ...(hasCascades ? [] : cascadeRisks(own.definition, (of, parent) => tables.isWanted(of, parent))),
-    ...(relaysCascades ? relayedCascadeRisks(own.definition) : []),
     ...filterRisks(own.definition, there, hasCascades),
   ];
 }

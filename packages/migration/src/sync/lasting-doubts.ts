@@ -117,7 +117,7 @@ async function endedRisks(
   });
   const cascadesOf = (table: TableDefinition) => cascadeRisks(table, (schema, name) => tables.isWanted(schema, name));
   const dropped = cascadesOf(before).filter(({ detail }) => !cascadesOf(after).some((kept) => kept.detail === detail));
-  const missed = dropped.length === 0 || (await logsCascades(await source(), signal)) ? [] : dropped;
+  const missed = dropped.length === 0 || (await hasCascades({ tables, source }, signal)) ? [] : dropped;
   return [...computed, ...missed].map(({ detail }) => `until its last schema change, ${detail}`);
 }
 
@@ -136,7 +136,11 @@ async function mayMissCascades(
       cascading(before).every((old) => old.name !== name) &&
       (tables.mayBeCopied(after.schema, after.name, end) || tables.mayBeCopied(referencedSchema ?? after.schema, referencedTable, end)),
   );
-  return isAtRisk && !(await logsCascades(await source(), signal));
+  return isAtRisk && !(await hasCascades({ tables, source }, signal));
+}
+
+async function hasCascades({ tables, source }: Pick<DdlHandlerOptions, "tables" | "source">, signal: AbortSignal): Promise<boolean> {
+  return !tables.repeatsCascades && (await logsCascades(await source(), signal));
 }
 
 /** Whether the ALTER renames, converts or numbers a column, or may drop duplicates. */

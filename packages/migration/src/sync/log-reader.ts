@@ -37,7 +37,7 @@ export interface LogReaderOptions {
   readonly order: LogOrder;
   readonly applier: Applier;
   readonly guard: PositionGuard;
-  readonly tables: Pick<Tables, "cached" | "isCopied" | "resolve">;
+  readonly tables: Pick<Tables, "cached" | "isCopied" | "resolve" | "repeatsCascades" | "repeatCascades">;
   readonly shards?: Pick<SourceShards, "skips"> | null;
   readonly definitions?: Pick<DefinitionGuard, "warnOfRows">;
   readonly shadowRows?: ShadowRows;
@@ -358,7 +358,13 @@ export class LogReader {
     signal: AbortSignal,
     at = this.#placeOf(event),
   ): Promise<void> | null {
-    const { tables, shards, shadowRows } = this.#options;
+    const { applier, tables, shards, shadowRows } = this.#options;
+    if (event.hasCascades !== true && !tables.repeatsCascades) {
+      return applier.drain().then(() => {
+        tables.repeatCascades();
+        return this.#applyRows(event, number, transaction, signal, at) ?? undefined;
+      });
+    }
     if (shards?.skips(event.table, at) === true) return null;
     shadowRows?.note(event);
     const { schema, table } = event.table;
@@ -394,7 +400,8 @@ export class LogReader {
     const isSafe = guard.isSafe || (state.safeUntil !== null && order.isWithin(at, state.safeUntil));
     const facts = { isSafe, sizeBytes: event.sizeBytes, committedMs: this.#committedMs };
     // With foreign_key_checks = 0 the source cascaded nothing.
-    const plan = rows.plan.cascades && !event.foreignKeyChecks && action !== "insert" ? { ...rows.plan, cascades: false } : rows.plan;
+    const hidesCascades = event.foreignKeyChecks && event.hasCascades !== true;
+    const plan = rows.plan.cascades && !hidesCascades && action !== "insert" ? { ...rows.plan, cascades: false } : rows.plan;
     const filter = isPartial && rows.filter !== null ? guardedFilter(plan, rows.filter) : rows.filter;
     let isEmpty = true;
     for (const run of rows.periodEnd === null ? [{ action, rows: changes }] : presentChanges({ action, rows: changes }, rows.periodEnd)) {

@@ -307,7 +307,7 @@ class Syncer implements SyncUnit {
       { world, config, flavor, target, order, router, online, operators, isAnew, checkpoint: start, subtasks: this.#options.subtasks },
       signal,
     );
-    const targets = new TargetDefinitions({ source: () => this.#source.get(signal), target, foldName });
+    const targets = new TargetDefinitions({ target, foldName });
     const tables = new Tables({
       shards,
       pending,

@@ -251,6 +251,16 @@ export class Tables {
     this.#written.clear();
   }
 
+  get repeatsCascades(): boolean {
+    return this.#options.targets.repeatsCascades;
+  }
+
+  /** Plans keep the order of joined tables from now on, so the rows of earlier plans must be applied. */
+  repeatCascades(): void {
+    this.#options.targets.repeatCascades();
+    this.forget();
+  }
+
   /** The source's tables that go to this one, if rows were read for them that `forgetWritten` has not cleared. */
   writtenTo(target: PlaceName): PlaceName[] {
     return [...this.#states].flatMap(([key, { schema, table, rows }]) => {

@@ -1,5 +1,5 @@
 /** What replication knows of the target's tables: read when first needed, and forgotten when a DDL runs. */
-import { type Connection, parseCreateTable, quoteTable, type TableDefinition } from "@skein/mysql";
+import { parseCreateTable, quoteTable, type TableDefinition } from "@skein/mysql";
 import { logsCascades } from "../copy/source.ts";
 import { bytesOf } from "../target/core/meta-tables.ts";
 import { shownTable, tableText } from "../target/core/shown-table.ts";
@@ -13,7 +13,6 @@ import type { PlaceName } from "./core/written-statement.ts";
 import type { NameFolding } from "./server-defaults.ts";
 
 export interface TargetDefinitionsOptions {
-  readonly source: () => Promise<Connection>;
   readonly target: Target;
   /** The target's. */
   readonly foldName: NameFolding;
@@ -31,11 +30,20 @@ export class TargetDefinitions {
   readonly #options: TargetDefinitionsOptions;
   readonly #tables = new Map<string, TableDefinition | null>();
   #roles: Roles | null = null;
-  #logsCascades: boolean | null = null;
+  #repeatsCascades = false;
   #hasOwnCascades: boolean | null = null;
 
   constructor(options: TargetDefinitionsOptions) {
     this.#options = options;
+  }
+
+  /** Until the binlog has rows without their cascades, no table has a role. */
+  get repeatsCascades(): boolean {
+    return this.#repeatsCascades;
+  }
+
+  repeatCascades(): void {
+    this.#repeatsCascades = true;
   }
 
   forget(): void {
@@ -92,8 +100,7 @@ export class TargetDefinitions {
   }
 
   async #readRoles(signal: AbortSignal): Promise<Roles> {
-    this.#logsCascades ??= await logsCascades(await this.#options.source(), signal);
-    if (this.#logsCascades) return () => "none";
+    if (!this.#repeatsCascades) return () => "none";
     const { target, foldName: fold } = this.#options;
     const keys = await readForeignKeys(target, (schema, table) => fold(keyOf(schema, table)), signal);
     const roles = foreignKeyRoles(

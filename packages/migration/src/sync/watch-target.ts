@@ -1,4 +1,4 @@
-/** Looks for triggers in the target. No statement of the source announces one, and it does its harm also while replication is behind. */
+/** Looks for triggers and events in the target. No statement of the source announces one, and it does harm also while replication is behind. */
 import type { CodedError } from "@skein/base";
 import { writtenTableRisks } from "../check/target-contents.ts";
 import { textOf } from "../target/core/meta-tables.ts";
@@ -21,8 +21,8 @@ const rhythm = { pauseMsMin: 5000, pauseFactor: 100 };
 export function watchTarget(watch: TargetWatch, signal: AbortSignal): Promise<never> {
   const { target, foldName, written, report } = watch;
   const look = async () => {
-    const { sameTables, triggers } = await writtenTableRisks(target, written(), foldName, signal, textOf);
-    report([...sameTables, ...triggers]);
+    const { sameTables, programs } = await writtenTableRisks(target, written(), foldName, signal, textOf);
+    report([...sameTables, ...programs]);
   };
   return lookRegularly(watch, rhythm, look, signal);
 }

@@ -73,13 +73,6 @@ export function partitionRisks(source: TableDefinition, existing: TableDefinitio
   return isMisread ? [dmErrors.misreadPartitions([quoteTable(source.schema, source.name)])] : [];
 }
 
-/** For a replica that logs its own cascades. It runs those of an older primary without logging them. */
-export function relayedCascadeRisks({ schema, name, foreignKeys }: TableDefinition): CodedError[] {
-  return foreignKeys.some(({ onDelete, onUpdate }) => isCascading([onDelete, onUpdate]))
-    ? [dmErrors.relayedCascades([quoteTable(schema, name)])]
-    : [];
-}
-
 /** For a source that does not log cascades. */
 export function cascadeRisks(source: TableDefinition, isMigrated: (schema: string, table: string) => boolean): CodedError[] {
   return (ignoresForeignKeys(source) ? [] : source.foreignKeys).flatMap(({ referencedSchema, referencedTable, onDelete, onUpdate }) => {

@@ -121,6 +121,8 @@ export interface RowsEvent extends EventFacts {
   /** The last rows event of its statement. */
   readonly endsStatement: boolean;
   readonly foreignKeyChecks: boolean;
+  /** Rows that foreign keys changed have events of their own. MySQL does so since 9.6, but not for what an older primary sent it. */
+  readonly hasCascades?: boolean;
   readonly uniqueChecks: boolean;
   /** A bit per column that the images hold. */
   readonly beforeColumns: Uint8Array | null;

@@ -75,6 +75,7 @@ export function parseRows(
     table,
     endsStatement: endsStatement(body, format),
     foreignKeyChecks: (flags & 2) === 0,
+    hasCascades: format.flavor === "mysql" && (flags & 16) !== 0,
     uniqueChecks: (flags & 4) === 0,
     beforeColumns: action === "insert" ? null : first,
     afterColumns: action === "insert" ? first : second,
