@@ -4,74 +4,36 @@
  */
 
 import { type CodedError, TaskGroup, type World } from "@skein/base";
-import {
-  comparePositions,
-  formatPosition,
-  type Position,
-  quoteByteString,
-  quoteIdentifier,
-  quoteTable,
-  type TableDefinition,
-} from "@skein/mysql";
+import { comparePositions, formatPosition, type Position, quoteTable, type TableDefinition } from "@skein/mysql";
 import { jsonRisks } from "../check/core/value-risks.ts";
 import { isUrl } from "../config/object-url.ts";
 import type { SubtaskConfig } from "../config/subtask-config.ts";
 import { endpointOf } from "../endpoint.ts";
 import { dmErrors } from "../errors.ts";
 import { protectsShards, type TaskSubtasks } from "../shard/key-collisions.ts";
-import { hasLongTimestamps } from "../sync/server-defaults.ts";
-import { bytesOf, metaTable, textLiteral } from "../target/core/meta-tables.ts";
-import { strictMode } from "../target/core/strictness.ts";
+import { metaTable } from "../target/core/meta-tables.ts";
 import { listWarnings, type StoredWarning, storeWarning } from "../target/row-warning-store.ts";
 import { openTarget, type Target } from "../target/target.ts";
 import type { Pace, Unit, UnitStatus } from "../unit.ts";
 import { claimPlans } from "./copy-plans.ts";
 import { createCopyStore, createCopyTables, saveAll } from "./copy-store.ts";
-import { textOnlyColumns } from "./core/columns.ts";
 import { type DumpMetadata, isOwnDump, parseMetadata } from "./core/dump-files.ts";
 import { inexactValues } from "./core/inexact-values.ts";
-import { type Doubt, insertDoubts, listedColumns, resultDoubts, settingDoubts } from "./core/insert-doubts.ts";
 import { etaSeconds, RateMeter } from "./core/rate.ts";
 import { ignoresSnapshots, tableKind } from "./core/row-rules.ts";
-import { rewriteInsert, SqlSplitter, withoutLeadingComments } from "./core/split-sql.ts";
 import { countDumpedRows, mayDoubleRows, warnOfDoubledRows } from "./doubled-rows.ts";
-import { readDumpContents, statementBytesMax } from "./dump-contents.ts";
+import { readDumpContents } from "./dump-contents.ts";
 import { isOwnerFile, ownerFile } from "./dump-folder.ts";
 import { emptiedTables } from "./emptied-tables.ts";
-import {
-  claimOffsets,
-  createCheckpointTable,
-  type LoadedDump,
-  openLoadedDump,
-  removeOffsets,
-  saveDump,
-  saveOffset,
-  wasLoaded,
-} from "./loaded-dump.ts";
+import { type DataFile, type FileLoad, loadFile } from "./load-file.ts";
+import { claimOffsets, createCheckpointTable, type LoadedDump, openLoadedDump, removeOffsets, saveDump, wasLoaded } from "./loaded-dump.ts";
 import { type LoadedTable, prepareLoadedTables } from "./loaded-tables.ts";
-import { commitRows } from "./merged-rows.ts";
 import { openDumpFolder } from "./open-dump-folder.ts";
-import { insertRefusal } from "./refuse-values.ts";
-import { insertTail, insertVerb } from "./row-writer.ts";
 import { explainDuplicate, finishTargetTable, linkForeignKeys, targetName } from "./structures.ts";
 import { tableDifferences } from "./table-differences.ts";
 
-const transactionBytes = 8 * 1024 * 1024;
 /** More connections do not help: a few saturate the target. */
 const connectionsMax = 16;
-/** A time that may be beyond the target's TIMESTAMP range. Only strict mode reports that. */
-const lateTime = /['"](?:203[89]|20[4-9]\d|210\d)-\d\d-\d\d /;
-
-interface DataFile {
-  readonly name: string;
-  readonly schema: string;
-  readonly table: string;
-  readonly sizeBytes: number;
-  doneBytes: number;
-  /** By this run. */
-  writtenRows: number;
-}
-
 interface LoadOptions {
   readonly worker: string;
   readonly subtasks?: TaskSubtasks | undefined;
@@ -139,7 +101,7 @@ class LoadUnit implements Unit {
   }
 
   status(): UnitStatus {
-    const done = this.#files.reduce((sum, { doneBytes }) => sum + doneBytes, 0);
+    const done = this.#doneBytes;
     const total = this.#files.reduce((sum, { sizeBytes }) => sum + sizeBytes, 0);
     const rates = this.#meter.rates(this.#world.clock.monotonicMs(), this.#rows, done);
     const tables = new Map<string, { doneBytes: number; sizeBytes: number }>();
@@ -267,17 +229,27 @@ class LoadUnit implements Unit {
         doneBytes: restarted.has(`${file.schema}\0${file.table}`) ? 0 : Math.min(sizeBytes, done.get(fileName) ?? 0),
       });
     }
+    const load: FileLoad = {
+      config,
+      flavor,
+      target,
+      checkpoint,
+      dump,
+      isProtected,
+      pace: this.#pace,
+      isStopping: () => this.#stopping,
+      warn: (key, file, reason) => this.#warnOfFile(target, key, file, reason, signal),
+      onCommit: (rows) => this.#count(rows),
+    };
     const waiting = this.#files.filter((file) => file.doneBytes < file.sizeBytes);
     await using group = new TaskGroup(signal);
     for (let index = 0; index < this.#threads; index++) {
       group.spawn(async (inner) => {
         for (let file = waiting.shift(); file !== undefined && !this.#stopping; file = waiting.shift()) {
           const table = tables.get(`${file.schema}\0${file.table}`) as LoadedTable;
-          await this.#loadFile(dump, file, table, { target, checkpoint, isProtected: () => isProtected(table) }, inner).catch(
-            (error: unknown) => {
-              throw explainDuplicate(error, table.place);
-            },
-          );
+          await loadFile(load, file, table, inner).catch((error: unknown) => {
+            throw explainDuplicate(error, table.place);
+          });
         }
       });
     }
@@ -307,6 +279,15 @@ class LoadUnit implements Unit {
     if (metadata !== null) await this.#saveWatermarks(target, metadata, tables, flavor);
     await saveDump(target, checkpoint, dump, "loaded");
     return true;
+  }
+
+  get #doneBytes(): number {
+    return this.#files.reduce((sum, { doneBytes }) => sum + doneBytes, 0);
+  }
+
+  #count(rows: number): void {
+    this.#rows += rows;
+    this.#meter.note(this.#world.clock.monotonicMs(), this.#rows, this.#doneBytes);
   }
 
   get #log() {
@@ -345,108 +326,6 @@ class LoadUnit implements Unit {
     return metadata;
   }
 
-  async #loadFile(
-    dump: LoadedDump,
-    file: DataFile,
-    table: LoadedTable,
-    {
-      target,
-      checkpoint,
-      isProtected,
-    }: { readonly target: Target; readonly checkpoint: string; isProtected(this: void): Promise<boolean> },
-    signal: AbortSignal,
-  ): Promise<void> {
-    const { clock } = this.#world;
-    const begin = file.doneBytes;
-    const splitter = new SqlSplitter({ statementBytesMax });
-    const rewrite = {
-      verb: insertVerb(this.#config, table.place, false),
-      name: targetName(table.route),
-      names: listedColumns(table.definition).map(({ name }) => quoteIdentifier(bytesOf(name))),
-      textColumns: textOnlyColumns(table.definition, table.place.definition),
-      extraNames: table.route.extracted.map(({ column }) => quoteIdentifier(bytesOf(column))),
-      extraLiterals: table.route.extracted.map(({ value }) => `_utf8mb4${quoteByteString(bytesOf(value))}`),
-    };
-    const mayOverflow =
-      this.#config.flavor !== "mysql" &&
-      !hasLongTimestamps(target) &&
-      table.place.definition.columns.some(({ type }) => type.name === "timestamp");
-    const refuse = insertRefusal({ flavor: this.#flavor, target }, table.definition, table.place.definition);
-    const tail = insertTail(this.#config, table.place, false);
-    const doubtsOf = insertDoubts(table, table.place.definition);
-    const warn = async (doubts: readonly Doubt[]) => {
-      for (const { key, reason } of doubts) await this.#warnOfFile(target, key, file.name, reason, signal);
-    };
-    const expected = {
-      // Only MariaDB and MySQL say how many rows a statement had.
-      duplicates: target.isTiDB || !table.place.isNew || this.#config.loader.onDuplicateLogical !== "",
-      // Skein writes each value exactly, even one that its column holds only with a warning.
-      warnings: isOwnDump(dump.metadata.toString("utf8")),
-    };
-    let statements: string[] = [];
-    let size = 0;
-    const commit = async (offset: number) => {
-      await dump.confirm();
-      const mark = saveOffset(checkpoint, this.#config.sourceId, file, offset);
-      const isStrict = mayOverflow && statements.some((sql) => lateTime.test(sql));
-      const session = table.place.session + (isStrict ? `, SESSION sql_mode = '${strictMode}'` : "");
-      const results = await commitRows(target, table, [session, ...statements, mark], isProtected, {
-        signal,
-        wasApplied: async (connection) => {
-          const { rows } = await connection.query(
-            `SELECT 1 FROM ${checkpoint} WHERE id = ${textLiteral(this.#config.sourceId)} AND filename = ${textLiteral(file.name)} AND \`offset\` >= ${offset}`,
-          );
-          return rows.length > 0;
-        },
-      });
-      const written = (results ?? []).slice(1, -1);
-      await warn(resultDoubts(written, table, expected));
-      const rows = written.reduce((sum, { affectedRows }) => sum + affectedRows, 0);
-      this.#rows += rows;
-      file.writtenRows += rows;
-      statements = [];
-      size = 0;
-      file.doneBytes = offset;
-      this.#meter.note(
-        clock.monotonicMs(),
-        this.#rows,
-        this.#files.reduce((sum, { doneBytes }) => sum + doneBytes, 0),
-      );
-    };
-    const take = async (found: readonly { readonly statement: Buffer; readonly endOffset: number }[]) => {
-      for (const { statement, endOffset } of found) {
-        const text = withoutLeadingComments(statement.toString("latin1"));
-        const sql = rewriteInsert(text, rewrite);
-        if (sql === null) {
-          await warn(settingDoubts(text, table));
-          if (isHarmless(text)) continue;
-          throw dmErrors.loadRun([], new Error(`${file.name}: a statement before offset ${begin + endOffset} is not a supported INSERT`));
-        }
-        await warn(doubtsOf(text));
-        refuse?.(text);
-        await this.#pace?.(signal);
-        statements.push(sql + tail);
-        size += sql.length;
-        if (size >= transactionBytes) await commit(begin + endOffset);
-        if (this.#stopping && size === 0) return;
-      }
-    };
-    try {
-      let offset = begin;
-      for await (const block of dump.folder.read(file.name, begin)) {
-        offset += block.length;
-        await take(splitter.feed(block));
-        if (this.#stopping && size === 0) return;
-      }
-      if (offset !== file.sizeBytes) throw new RangeError("the file changed while it was loaded");
-      await take(splitter.end());
-    } catch (error) {
-      if (error instanceof RangeError) throw dmErrors.loadRun([], new Error(`${file.name}: ${error.message}`));
-      throw error;
-    }
-    await commit(file.sizeBytes);
-  }
-
   /** Lets replication start at the dump's position. */
   async #saveWatermarks(
     target: Target,
@@ -481,15 +360,4 @@ function momentWarnings(metadata: DumpMetadata, tables: Iterable<LoadedTable>): 
   return [
     dmErrors.dumpFileInDoubt(["metadata", `shows that the source was written to during the dump, which read ${names} without a snapshot`]),
   ];
-}
-
-/** The dump tool's session settings are ignored; the loader uses its own. */
-function isHarmless(statement: string): boolean {
-  const bare = statement.replaceAll(/\/\*(?!!)[^]*?\*\//g, "").trim();
-  return (
-    bare === "" ||
-    /^(?:\/\*!\d*\s*)?(?:SET|ALTER\s+TABLE\s+\S+\s+(?:DIS|EN)ABLE\s+KEYS|LOCK\s+TABLES|UNLOCK\s+TABLES|START\s+TRANSACTION|BEGIN|COMMIT)\b/i.test(
-      bare,
-    )
-  );
 }

@@ -9,7 +9,7 @@ import type { SourceShards } from "./source-shards.ts";
 type Options = Pick<DdlHandlerOptions, "tables" | "definitions"> & { readonly shards: SourceShards };
 
 /** A shard that joined late has got the target's present default in the columns that it lacks. */
-export async function refilledColumns(
+export async function columnsWithOtherDefault(
   { shards, tables }: Options,
   table: TableRef,
   before: TableDefinition,

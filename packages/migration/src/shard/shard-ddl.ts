@@ -38,7 +38,7 @@ import type { SchemaCharsets } from "../sync/schema-charsets.ts";
 import type { TimeZones } from "../sync/time-zones.ts";
 import { isCreatedByTool } from "../sync/tool-steps.ts";
 import { checkToolValues } from "../sync/tool-values.ts";
-import { refilledColumns, warnOfTimes } from "./column-doubts.ts";
+import { columnsWithOtherDefault, warnOfTimes } from "./column-doubts.ts";
 import { partKey } from "./core/ask.ts";
 import { addedReferences } from "./core/cascades.ts";
 import { type Change, describeChange, dropsDuplicates } from "./core/change.ts";
@@ -308,7 +308,7 @@ export class ShardDdl {
       tracker.setTable(before);
     }
     if (!turn.isSkipped) await warnOfTimes(this.#options, part.table, before, after);
-    const refilled = turn.isSkipped ? [] : await refilledColumns(this.#options, part.table, before, after, signal);
+    const refilled = turn.isSkipped ? [] : await columnsWithOtherDefault(this.#options, part.table, before, after, signal);
     const zone = zonedPart(before, after, event.sql) === null ? {} : { zone: await zones.of(event, signal) };
     const request: Request = { kind: "alter", before: structureOf(before), after: structureOf(after), changes, ...zone };
     const outcome = await this.#ask(part, request, turn, {

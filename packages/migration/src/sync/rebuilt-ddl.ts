@@ -10,7 +10,6 @@ import {
   type DdlDialect,
   type DdlStatement,
   mapTables,
-  printStatement,
   type QueryEvent,
   quoteTable,
   splitStatement,
@@ -27,19 +26,15 @@ import { dmErrors } from "../errors.ts";
 import { isSystemSchema } from "../filter/core/table-filter.ts";
 import { retiredBy } from "../shard/core/change.ts";
 import { tableName } from "../shard/core/group.ts";
-import { bytesOf } from "../target/core/meta-tables.ts";
-import { withFreeCheckNames } from "../target/free-check-names.ts";
-import { alterForMariadb, withFreeKeyNames } from "./core/alter-for-mariadb.ts";
-import { alterForMysql } from "./core/alter-for-mysql.ts";
+import { adaptRebuilt } from "./adapt-rebuilt.ts";
 import { withoutSkippedChanges } from "./core/conditional-changes.ts";
-import { rebuiltSession, type SessionDefaults, sessionFacts } from "./core/ddl-session.ts";
-import { asAlter, explicitAlter } from "./core/explicit-alter.ts";
+import { type SessionDefaults, sessionFacts } from "./core/ddl-session.ts";
 import { filterClauses, isIgnored, judgeStatement } from "./core/judge-statement.ts";
 import { withKnownKeyNames } from "./core/tool-key-names.ts";
-import { withQuotedMembers } from "./core/unportable-defaults.ts";
 import type { PlaceName } from "./core/written-statement.ts";
 import { type DdlHandlerOptions, type DdlOutcome, merge, nothingDone } from "./ddl-options.ts";
-import { type DdlSteps, wasThereErrors } from "./ddl-steps.ts";
+import type { DdlSteps } from "./ddl-steps.ts";
+import { executeRebuilt } from "./execute-rebuilt.ts";
 import { warnOfKeptChildren, warnOfReusedNames } from "./filtered-rows.ts";
 import { warnOfMisreadDefaults } from "./lasting-doubts.ts";
 import { isLetPass, parseOwn } from "./logged-ddl.ts";
@@ -48,9 +43,7 @@ import { printRebuilt, setsCharset } from "./print-rebuilt.ts";
 import { refuseDifferentValues, refuseKeyPartitions, refuseShiftedTimes } from "./refused-alters.ts";
 import { refuseLossByRename } from "./refused-drops.ts";
 import { checkNumbers, numbersRows } from "./row-numbers.ts";
-import { runInMariadb } from "./run-in-mariadb.ts";
 import type { SchemaCharsets } from "./schema-charsets.ts";
-import { commentVersion } from "./server-defaults.ts";
 import { checkSkipped } from "./skipped-ddl.ts";
 import type { TimeZones } from "./time-zones.ts";
 import { checkSwap, checkTool, dropCopiedToolTable, toolAction } from "./tool-statements.ts";
@@ -274,14 +267,9 @@ export class RebuiltDdl {
     }
     await refuseShiftedTimes(this.#options, statement, before, event, signal);
     const changes = this.#track(whole ?? (await this.#withEngine(statement, place, event, signal)), event);
-    const free = withoutKeyNames(routed, tables.constraintsCopiedAfter(place.schema, event.end));
-    const adapted = await this.#adapted(this.#dialect === flavor ? free : withoutHints(free), before, signal);
-    const skipped = await this.#execute(
-      adapted,
-      printRebuilt({ ...this.#options, dialect: this.#dialect }, statement, adapted, event, isSpelledOut),
-      event,
-      signal,
-    );
+    const options = { ...this.#options, dialect: this.#dialect };
+    const adapted = await adaptRebuilt(options, routed, before, tables.constraintsCopiedAfter(place.schema, event.end), signal);
+    const skipped = await executeRebuilt(options, adapted, printRebuilt(options, statement, adapted, event, isSpelledOut), event, signal);
     if (database !== undefined) this.#options.charsets.follow(database, setsCharset(statement) ? (tracker.schema(database) ?? null) : null);
     tables.forget();
     if (skipped.length > 0) await checkSkipped(this.#options, skipped, names, event, signal);
@@ -324,64 +312,6 @@ export class RebuiltDdl {
     if (statement.kind !== "createTable" || statement.options.some(({ name }) => name === "ENGINE")) return statement;
     const engine = await sessionEngine(this.#options, place, event.sql, signal);
     return engine === null ? statement : { ...statement, options: [...statement.options, { name: "ENGINE", value: engine }] };
-  }
-
-  /** Returns the parts that the target refused as if it had them already. */
-  async #execute(routed: DdlStatement, sql: string, event: QueryEvent, signal: AbortSignal): Promise<DdlStatement[]> {
-    if (sql === "") return [];
-    const { flavor, zones, defaults, steps, target, log } = this.#options;
-    const dialect = this.#dialect;
-    const assignments = rebuiltSession(event, {
-      flavor,
-      dialect,
-      timezone: await zones.of(event, signal),
-      defaults: await defaults(signal),
-    });
-    const tables = statementTables(routed).map(({ schema, name }) => ({ schema: schema ?? event.schema, name }));
-    // MySQL needs a default schema to report a function that generated columns cannot use (MD5).
-    const schema = /^(?:createTable|alterTable|createIndex)$/.test(routed.kind) ? (tables[0]?.schema ?? "") : "";
-    const exchanged =
-      routed.kind === "alterTable" ? routed.changes.find((change) => change.kind === "exchangePartition")?.table : undefined;
-    const outcome = await steps.run(
-      {
-        tables,
-        ...(exchanged === undefined ? {} : { exchanged: { schema: exchanged.schema ?? event.schema, name: exchanged.name } }),
-        isRepeatable: tables.length === 0 || routed.kind === "dropTables" || routed.kind === "truncateTable",
-        execute: (hasRun) => {
-          const options = { signal, schema, hasRun, expects: wasThereErrors };
-          const run = (session: readonly string[]) =>
-            withFreeCheckNames(sql, (text) => target.ddl(bytesOf(text), { ...options, assignments: session }));
-          return flavor === "mysql" && dialect === "mariadb" ? runInMariadb(target, routed, assignments, run, signal) : run(assignments);
-        },
-      },
-      signal,
-    );
-    if (outcome !== "wasThere") return [];
-    const parts = routed.kind === "alterTable" ? splitStatement(routed) : [routed];
-    if (parts.length === 1) {
-      if (routed.kind === "alterTable")
-        log.warn("skipped an ALTER that the target already has, or that names something it lacks", { sql: sql.slice(0, 500) });
-      return [routed];
-    }
-    const skipped: DdlStatement[] = [];
-    for (const part of parts)
-      skipped.push(...(await this.#execute(part, printStatement(part, { dialect, collations: target.collations }), event, signal)));
-    return skipped;
-  }
-
-  async #adapted(routed: DdlStatement, before: TableDefinition | undefined, signal: AbortSignal): Promise<DdlStatement> {
-    const { flavor, sourceVersion, router, tables, tracker } = this.#options;
-    if (before === undefined || (routed.kind !== "alterTable" && routed.kind !== "createIndex")) return routed;
-    const to = router.route(before.schema, before.name);
-    const target = await tables.targetDefinition(to.schema, to.table, signal);
-    if (target === null) return routed;
-    const table = { before, after: tracker.table(before.schema, before.name) ?? before, target };
-    const spelled = explicitAlter(routed.kind === "alterTable" ? routed : asAlter(routed), table);
-    const explicit = this.#dialect === "mariadb" ? withFreeKeyNames(spelled, target) : spelled;
-    if (flavor === this.#dialect && sourceVersion === commentVersion(this.#options.target.serverVersion)) return explicit;
-    const quoted = withQuotedMembers(explicit, table.after);
-    if (flavor === this.#dialect || this.#dialect === "tidb") return quoted;
-    return (this.#dialect === "mysql" ? alterForMysql : alterForMariadb)(quoted, table);
   }
 
   /** Gives the tracker the schema's default charset. Returns true if the target's schema has a different one. */
@@ -445,22 +375,4 @@ function warnOfStalePattern({ tables, definitions }: DdlHandlerOptions, made: Pl
   const name = quoteTable(made.schema, made.name);
   const reason = `they are read by the target's ${quoteTable(schema, like.name)}, since the source has changed or dropped that pattern`;
   definitions.warnOfRows(`${name} ${reason}`, () => dmErrors.rowsInDoubt([name, reason]));
-}
-
-/** A table that was copied later has the name already. So this table or its key is about to go, and any other name will do. */
-function withoutKeyNames(statement: DdlStatement, taken: readonly string[]): DdlStatement {
-  if (statement.kind !== "alterTable") return statement;
-  const changes = statement.changes.map((change) => {
-    if (change.kind !== "addForeignKey") return change;
-    const { name, indexName, ...foreignKey } = change.foreignKey;
-    return taken.includes((name ?? indexName ?? "").toLowerCase()) ? { ...change, foreignKey } : change;
-  });
-  return { ...statement, changes };
-}
-
-/** Each family has its own rules for what it can change instantly or without locks, and refuses a hint that it cannot follow. */
-function withoutHints(statement: DdlStatement): DdlStatement {
-  if (statement.kind !== "alterTable" && statement.kind !== "createIndex" && statement.kind !== "dropIndex") return statement;
-  const { algorithm: _algorithm, lock: _lock, ...rest } = statement;
-  return rest;
 }

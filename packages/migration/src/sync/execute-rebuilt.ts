@@ -1,0 +1,63 @@
+/** Runs a rebuilt statement in the target, clause by clause if the target already has some of it. */
+import { type DdlDialect, type DdlStatement, printStatement, type QueryEvent, splitStatement, statementTables } from "@skein/mysql";
+import { bytesOf } from "../target/core/meta-tables.ts";
+import { withFreeCheckNames } from "../target/free-check-names.ts";
+import { rebuiltSession, type SessionDefaults } from "./core/ddl-session.ts";
+import type { DdlHandlerOptions } from "./ddl-options.ts";
+import { type DdlSteps, wasThereErrors } from "./ddl-steps.ts";
+import { runInMariadb } from "./run-in-mariadb.ts";
+import type { TimeZones } from "./time-zones.ts";
+
+export interface ExecuteOptions extends Pick<DdlHandlerOptions, "flavor" | "target" | "log"> {
+  readonly dialect: DdlDialect;
+  readonly steps: DdlSteps;
+  readonly zones: TimeZones;
+  readonly defaults: (signal: AbortSignal) => Promise<SessionDefaults>;
+}
+
+/** Returns the parts that the target refused as if it had them already. */
+export async function executeRebuilt(
+  options: ExecuteOptions,
+  routed: DdlStatement,
+  sql: string,
+  event: QueryEvent,
+  signal: AbortSignal,
+): Promise<DdlStatement[]> {
+  if (sql === "") return [];
+  const { flavor, zones, defaults, steps, target, log, dialect } = options;
+  const assignments = rebuiltSession(event, {
+    flavor,
+    dialect,
+    timezone: await zones.of(event, signal),
+    defaults: await defaults(signal),
+  });
+  const tables = statementTables(routed).map(({ schema, name }) => ({ schema: schema ?? event.schema, name }));
+  // MySQL needs a default schema to report a function that generated columns cannot use (MD5).
+  const schema = /^(?:createTable|alterTable|createIndex)$/.test(routed.kind) ? (tables[0]?.schema ?? "") : "";
+  const exchanged = routed.kind === "alterTable" ? routed.changes.find((change) => change.kind === "exchangePartition")?.table : undefined;
+  const outcome = await steps.run(
+    {
+      tables,
+      ...(exchanged === undefined ? {} : { exchanged: { schema: exchanged.schema ?? event.schema, name: exchanged.name } }),
+      isRepeatable: tables.length === 0 || routed.kind === "dropTables" || routed.kind === "truncateTable",
+      execute: (hasRun) => {
+        const running = { signal, schema, hasRun, expects: wasThereErrors };
+        const run = (session: readonly string[]) =>
+          withFreeCheckNames(sql, (text) => target.ddl(bytesOf(text), { ...running, assignments: session }));
+        return flavor === "mysql" && dialect === "mariadb" ? runInMariadb(target, routed, assignments, run, signal) : run(assignments);
+      },
+    },
+    signal,
+  );
+  if (outcome !== "wasThere") return [];
+  const parts = routed.kind === "alterTable" ? splitStatement(routed) : [routed];
+  if (parts.length === 1) {
+    if (routed.kind === "alterTable")
+      log.warn("skipped an ALTER that the target already has, or that names something it lacks", { sql: sql.slice(0, 500) });
+    return [routed];
+  }
+  const skipped: DdlStatement[] = [];
+  for (const part of parts)
+    skipped.push(...(await executeRebuilt(options, part, printStatement(part, { dialect, collations: target.collations }), event, signal)));
+  return skipped;
+}
