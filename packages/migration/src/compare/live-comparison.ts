@@ -4,6 +4,7 @@
  *   read    the logs, a source's no further than replication has applied it ──▶ rows in the tables' ledgers
  *   check   those rows on both servers ──▶ equal rows leave, differences move towards confirmation
  */
+
 import { TaskGroup, type World } from "@skein/base";
 import { dmErrors } from "../errors.ts";
 import { type CatalogOptions, isStructureChange, type Pairing, readCatalog } from "./catalog.ts";
@@ -12,6 +13,7 @@ import { ChangeReader, Changes } from "./core/changes.ts";
 import type { ComparedTable } from "./core/compared-table.ts";
 import { Ledger, type Look } from "./core/ledger.ts";
 import type { Difference, RowKey } from "./core/rows.ts";
+import type { SampleWindow } from "./core/sample-window.ts";
 import { RowComparer } from "./row-comparer.ts";
 
 export interface LiveOptions extends CatalogOptions {
@@ -25,7 +27,7 @@ export interface LiveOptions extends CatalogOptions {
   /** After a scan, a table rests for this multiple of the time that it took. */
   readonly scanRestFactor: number;
   /** Makes each scan a sample. */
-  readonly isSample?: boolean;
+  readonly sample?: SampleWindow | undefined;
   /** Awaited between the ranges of a scan, with the time that the last one took. */
   readonly rest?: (workedMs: number, signal: AbortSignal) => Promise<void>;
 }
@@ -175,11 +177,11 @@ export class LiveComparison {
   }
 
   async #scan(table: ComparedTable, ledger: Ledger, look: Look, signal: AbortSignal): Promise<void> {
-    const { world, isSample, rest } = this.#options;
+    const { world, sample, rest } = this.#options;
     let startedMs = world.clock.monotonicMs();
     const { differences, isComplete } = await this.#comparer.scan(table, signal, {
       counts: (each) => this.#counts(table, ledger, each),
-      isSample,
+      sample,
       betweenRanges: async () => {
         await rest?.(world.clock.monotonicMs() - startedMs, signal);
         startedMs = world.clock.monotonicMs();

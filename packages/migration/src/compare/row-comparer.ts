@@ -1,4 +1,5 @@
 /** Compares what the servers hold now. Rows are read and compared here, so no server function can hide a difference. */
+
 import { TaskGroup } from "@skein/base";
 import { type ByteString, MysqlServerError, parseTextRow } from "@skein/mysql";
 import { turnOf } from "../sync/turn.ts";
@@ -6,6 +7,7 @@ import { isStructureChange } from "./catalog.ts";
 import type { ComparedTable, Side } from "./core/compared-table.ts";
 import { allOf, type Condition, hasKey, inRange, nextBoundSql, someKeysSql } from "./core/conditions.ts";
 import { type Difference, keyFrom, normalized, parseRow, type RowKey, rowKey, sizeOf, type TextRow, targetSide } from "./core/rows.ts";
+import type { SampleWindow } from "./core/sample-window.ts";
 import { Buckets, Tally } from "./core/tally.ts";
 import type { Servers } from "./servers.ts";
 
@@ -24,8 +26,8 @@ export interface CompareLimits {
 export interface ScanOptions {
   /** Other differences are not kept. */
   readonly counts?: (difference: Difference) => boolean;
-  /** Only the rows with the lowest and the highest keys. */
-  readonly isSample?: boolean | undefined;
+  /** Only the rows of this window, and those with the highest keys. */
+  readonly sample?: SampleWindow | undefined;
   readonly betweenRanges?: () => Promise<void>;
 }
 
@@ -60,11 +62,13 @@ export class RowComparer {
   async scan(
     table: ComparedTable,
     signal: AbortSignal,
-    { counts = () => true, isSample, betweenRanges }: ScanOptions = {},
+    { counts = () => true, sample, betweenRanges }: ScanOptions = {},
   ): Promise<Findings> {
     const differences: Difference[] = [];
     let heldBytes = 0;
-    for await (const { found, isLast } of isSample === true ? this.#sample(table, signal) : this.#byRanges(table, undefined, signal)) {
+    for await (const { found, isLast } of sample === undefined
+      ? this.#byRanges(table, undefined, signal)
+      : this.#sample(table, sample, signal)) {
       for (const difference of found.differences.filter(counts)) {
         differences.push(difference);
         heldBytes += sizeOf(difference);
@@ -86,10 +90,10 @@ export class RowComparer {
   }
 
   /** The highest keys are usually the rows that replication wrote last. */
-  async *#sample(table: ComparedTable, signal: AbortSignal): AsyncGenerator<Portion> {
+  async *#sample(table: ComparedTable, window: SampleWindow, signal: AbortSignal): AsyncGenerator<Portion> {
     const isFindable = table.isKeyUnique && table.isKeyIndexed;
     if (table.hasShortRanges)
-      for await (const { found, isLast } of this.#byRanges(table, sampleRows, signal)) yield { found, isLast: isLast && !isFindable };
+      for await (const { found, isLast } of this.#byRanges(table, window, signal)) yield { found, isLast: isLast && !isFindable };
     if (!isFindable) return;
     const listed = new Set<RowKey>();
     // Without ranges, only the target's own keys lead to rows that the sources lack.
@@ -108,15 +112,15 @@ export class RowComparer {
     }
   }
 
-  async *#byRanges(table: ComparedTable, firstRows: number | undefined, signal: AbortSignal): AsyncGenerator<Portion> {
+  async *#byRanges(table: ComparedTable, window: SampleWindow | undefined, signal: AbortSignal): AsyncGenerator<Portion> {
     const { rangeRowsMax, heldBytesMax } = this.#limits;
     let rangeRows = Math.min(firstRangeRows, rangeRowsMax);
-    let after: TextRow | null = null;
-    let rowsLeft = firstRows ?? Number.POSITIVE_INFINITY;
+    let after = window?.start(table) ?? null;
+    let rowsLeft = window === undefined ? Number.POSITIVE_INFINITY : sampleRows;
     // The ranges follow the target, which may lack most rows.
     const caps: Condition[] = [];
-    for (const side of firstRows === undefined ? [] : table.sources)
-      caps.push(inRange(table, null, await this.#nextBound(table, side, null, rowsLeft, signal)));
+    for (const side of window === undefined ? [] : table.sources)
+      caps.push(inRange(table, null, await this.#nextBound(table, side, after, rowsLeft, signal)));
     do {
       const upTo = await this.#nextBound(table, table.target, after, Math.min(rangeRows, rowsLeft), signal);
       rowsLeft -= rangeRows;
@@ -124,6 +128,7 @@ export class RowComparer {
       const found = await this.#compare(table, allOf([inRange(table, after, upTo), ...caps]), signal, (packet) => {
         rangeBytes += packet.length;
       });
+      window?.noteReached(upTo);
       yield { found, isLast: upTo === null || rowsLeft <= 0 };
       rangeRows = Math.min(rangeRowsMax, Math.ceil((rangeRows * heldBytesMax) / 2 / rangeBytes));
       after = upTo;

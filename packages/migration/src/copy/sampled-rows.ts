@@ -2,11 +2,13 @@
  * Compares samples of rows at the end of a `full` task, for differences that no check of definitions foresees. Without replication, that
  * proves something only while the source still is as it was copied.
  */
+
 import type { CodedError } from "@skein/base";
 import { type Connection, currentPosition, formatPosition, quoteTable } from "@skein/mysql";
 import { readCatalog } from "../compare/catalog.ts";
 import { canBeSampled } from "../compare/core/compared-table.ts";
 import { describeDifference } from "../compare/core/rows.ts";
+import { SampleWindow } from "../compare/core/sample-window.ts";
 import { scopeOfTask } from "../compare/core/scope.ts";
 import { isSmall, RowComparer } from "../compare/row-comparer.ts";
 import { createServers } from "../compare/servers.ts";
@@ -56,10 +58,10 @@ async function* differingTables(
   const comparer = new RowComparer(servers);
   for (const { id, table } of await readCatalog({ servers, scopes: [scope], keysOnly: false }, new Map(), signal)) {
     if (table === null) continue;
-    const isSample = !(await isSmall(servers, table, signal));
-    if (isSample && !canBeSampled(table)) continue;
+    const sample = (await isSmall(servers, table, signal)) ? undefined : new SampleWindow();
+    if (sample !== undefined && !canBeSampled(table)) continue;
     // Rows that only the target has are from other sources, or were there before.
-    const { differences } = await comparer.scan(table, signal, { isSample, counts: ({ source }) => source.length > 0 });
+    const { differences } = await comparer.scan(table, signal, { sample, counts: ({ source }) => source.length > 0 });
     if (differences[0] !== undefined) yield dmErrors.copiedRowsDiffer([id, differences.length, describeDifference(table, differences[0])]);
   }
 }

@@ -319,8 +319,12 @@ describe("the rows of a table", () => {
     expect(await warningsOf(config)).toEqual([]);
   });
 
-  test("are compared again from time to time", async () => {
-    const config = comparingRows(await prepare(source, target, { copied: numbered(10), logged: "DO 0" }));
+  test.each([
+    [10, 7],
+    [45_000, 40_001],
+    [45_000, 7],
+  ])("are compared again from time to time: of %i, row %i", async (rows, id) => {
+    const config = comparingRows(await prepare(source, target, { copied: numbered(rows), logged: "DO 0" }));
     let aheadMs = 0;
     const { clock } = world;
     const skipping: Clock = {
@@ -337,8 +341,8 @@ describe("the rows of a table", () => {
     };
     try {
       expect(await comparedWarnings(running)).toEqual([]);
-      await target.sql("UPDATE d.t SET v = 0 WHERE id = 7");
-      await expect.poll(later, { timeout: 60_000 }).toMatchObject(differing(7));
+      await target.sql(`UPDATE d.t SET v = 0 WHERE id = ${id}`);
+      await expect.poll(later, { timeout: 60_000 }).toMatchObject(differing(id));
     } finally {
       await running.kill();
     }

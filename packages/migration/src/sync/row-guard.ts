@@ -5,12 +5,14 @@
  *
  *   marked ──▶ wait until replication has caught up ──▶ compare ──▶ a warning that stays until it is cleared
  */
+
 import type { CodedError, Logger, World } from "@skein/base";
 import { currentPosition, logOwner, type Position } from "@skein/mysql";
 import { listTables, type Pairing, readCatalog } from "../compare/catalog.ts";
 import { type LogMark, markOf } from "../compare/change-log.ts";
 import { canBeSampled, nameOf } from "../compare/core/compared-table.ts";
 import { describeDifference } from "../compare/core/rows.ts";
+import { SampleWindow } from "../compare/core/sample-window.ts";
 import { type Scope, scopeOfTask } from "../compare/core/scope.ts";
 import { type Confirmed, LiveComparison } from "../compare/live-comparison.ts";
 import { isSmall } from "../compare/row-comparer.ts";
@@ -42,6 +44,12 @@ export interface RowGuardOptions {
 
 type Finding = CodedError | "equal" | "unknown";
 
+interface Turns {
+  readonly window: SampleWindow;
+  /** By the window's turn. An operator who has cleared a warning is not told the same again. */
+  readonly reported: Map<number, string>;
+}
+
 const gently = { keysOnly: false, lookupKeysMax: 500, lanes: 1, scanRestFactor: 0 };
 /** The comparison rests this many times as long as it has worked. */
 const restFactor = 3;
@@ -62,13 +70,15 @@ export const comparedKey = (id: string): string => `${id} compared`;
 export class RowGuard {
   readonly #options: RowGuardOptions;
   readonly #failures = new Map<string, number>();
-  /** By table. An operator who has cleared a warning is not told the same again. */
-  readonly #reported = new Map<string, string>();
+  /** By the id of the target's table. */
+  readonly #turns: Map<string, Turns>;
   #isListed: boolean;
   #nextPassMs: number;
 
-  /** `left`: what was still waiting when replication began again by itself, which is no new start. */
-  constructor(options: RowGuardOptions, left: readonly AlteredTable[] | null) {
+  /** `former`: the guard before replication began again by itself, which is no new start. */
+  constructor(options: RowGuardOptions, former: RowGuard | null) {
+    const left = former?.waiting ?? null;
+    this.#turns = former === null ? new Map<string, Turns>() : former.#turns;
     this.#options = options;
     this.#isListed = left !== null;
     this.#nextPassMs = options.world.clock.monotonicMs() + passPauseMsMin;
@@ -108,6 +118,7 @@ export class RowGuard {
     this.#isListed = true;
     const byTarget = Map.groupBy(altered.all, ({ schema, name }) => this.#targetOf(schema, name));
     const pairings = await readCatalog({ servers, scopes: [this.#scope((id) => byTarget.has(id))], keysOnly: false }, new Map(), signal);
+    if (isPass) for (const id of this.#turns.keys()) if (!byTarget.has(id)) this.#turns.delete(id);
     const byId = new Map(pairings.map((pairing) => [pairing.id, pairing]));
     // A statement that ran while the definitions were read has now replaced its tables' marks.
     await this.#caughtUp(servers, signal);
@@ -122,6 +133,7 @@ export class RowGuard {
       const finding = pairing !== undefined && isCurrent() ? await this.#examine(servers, pairing, marks, signal) : "unknown";
       if (!isCurrent()) continue;
       await this.#report(id, finding, signal);
+      this.#turns.get(id)?.window.moveOn();
       if (isCurrent()) altered.remove(marks);
     }
   }
@@ -154,11 +166,11 @@ export class RowGuard {
     const sharesTarget = isRouted || config.shardMode !== "" || config.filters.length > 0 || ((await subtasks?.())?.length ?? 1) > 1;
     const ends = async () => [await this.#caughtUp(servers, signal)];
     const scopes = [this.#scope((id) => id === pairing.id)];
-    const isSample = !isWhole;
+    const sample = isWhole ? undefined : this.#turnsOf(pairing.id).window;
     const rest = (workedMs: number, own: AbortSignal) => this.#rest(workedMs, own);
     // Each change of a parent would start the scan again. A cascade that is on its way has arrived by the second look.
     const alone = { ...pairing, ancestors: [] };
-    const live = new LiveComparison({ world, servers, scopes, starts: await ends(), sharesTarget, isSample, rest, ...gently }, [alone]);
+    const live = new LiveComparison({ world, servers, scopes, starts: await ends(), sharesTarget, sample, rest, ...gently }, [alone]);
     live.tables.get(pairing.id)?.ledger.changeAll();
     await settle(live, ends, signal);
     if (live.open.length === 0) return isWhole ? "equal" : "unknown";
@@ -171,12 +183,22 @@ export class RowGuard {
   /** A warning is in the target before any checkpoint lacks the mark. */
   async #report(id: string, finding: Finding, signal: AbortSignal): Promise<void> {
     const { warnings, target } = this.#options;
-    if (finding === "equal") warnings.withdraw(comparedKey(id));
-    if (typeof finding === "string") return void this.#reported.delete(id);
-    if (this.#reported.get(id) === finding.detail) return;
-    this.#reported.set(id, finding.detail);
+    if (finding === "equal") {
+      this.#turns.delete(id);
+      return warnings.withdraw(comparedKey(id));
+    }
+    const { window, reported } = this.#turnsOf(id);
+    if (finding === "unknown") return void reported.delete(window.turn);
+    if (reported.values().some((detail) => detail === finding.detail)) return;
+    reported.set(window.turn, finding.detail);
     warnings.raise(comparedKey(id), () => finding);
     await warnings.saveNew(target, signal);
+  }
+
+  #turnsOf(id: string): Turns {
+    const turns = this.#turns.get(id) ?? { window: new SampleWindow(), reported: new Map() };
+    this.#turns.set(id, turns);
+    return turns;
   }
 
   async #rest(workedMs: number, signal: AbortSignal): Promise<void> {

@@ -423,7 +423,7 @@ class Syncer implements SyncUnit {
     const replication = { tracked, target, foldName, router, filter, tables, filterRisks, hasApplied, isSharded: shards !== null };
     const { subtasks, pace } = this.#options;
     const watched = { world, log, config, subtasks, warnings, target, router, tables, hasApplied, pace };
-    const rowGuard = altered === null ? null : new RowGuard({ ...watched, altered }, this.#rowGuard?.waiting ?? null);
+    const rowGuard = altered === null ? null : new RowGuard({ ...watched, altered }, this.#rowGuard);
     this.#rowGuard = rowGuard;
     let hasMoved = false;
     const guards = [
