@@ -187,3 +187,13 @@ test("warns of a member that was renamed outside the binlog", async () => {
   for (const server of [mariadb, other]) await server.sql("SET sql_log_bin = 0; ALTER TABLE d.t MODIFY e ENUM('b')");
   expect(await doubtsOf(config)).toMatchObject([{ code: 36187 }]);
 });
+
+test.each([
+  ["PRIMARY KEY", []],
+  ["UNIQUE", [36173]],
+])("a deleted row that was its own parent by a %s gives the warnings %j", async (key, codes) => {
+  const copied = `CREATE TABLE t (id INT ${key}, p INT, FOREIGN KEY (p) REFERENCES t (id) ON DELETE SET NULL); INSERT t VALUES (1, 1)`;
+  const warnings = await doubtsOf(await prepare(mysql, mysql8, { copied, logged: "DELETE FROM t" }));
+  expect(warnings.map(({ code }) => code)).toEqual(codes);
+  expect(await mysql8.sql("SELECT id FROM d.t")).toHaveLength(codes.length);
+});

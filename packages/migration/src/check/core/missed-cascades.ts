@@ -3,10 +3,12 @@
  * its children, the same statement may skip that table when it gets there again: for the next parent row, by another key, or round a
  * cycle. Only cascades that end in tables without children are known to be safe.
  */
+
 import type { CodedError } from "@skein/base";
 import { quoteTable, type TableDefinition } from "@skein/mysql";
 import { dmErrors } from "../../errors.ts";
 import { isCascading } from "../../sync/core/foreign-key-roles.ts";
+import { hasRowKey } from "./structure.ts";
 
 export interface DeleteLink {
   readonly child: string;
@@ -62,4 +64,11 @@ export function keyOrderRisks({ schema, name, foreignKeys }: TableDefinition, is
     const table = quoteTable(schema, name);
     return isReplayed ? dmErrors.missedCascades([table, reason]) : dmErrors.writesMayDiffer([table, `it ${reason}`]);
   });
+}
+
+/** For a source with such cascades. It logs the NULL that a row's delete gives the row itself, and then the delete with the old value. */
+export function selfReferenceRisks(table: TableDefinition): CodedError[] {
+  const isOwnParent = table.foreignKeys.some((key) => key.referencedTable === table.name && key.onDelete?.toUpperCase() === "SET NULL");
+  const reason = "without a key, the target does not find a deleted row that was its own parent";
+  return isOwnParent && !hasRowKey(table) ? [dmErrors.rowsInDoubt([quoteTable(table.schema, table.name), reason])] : [];
 }

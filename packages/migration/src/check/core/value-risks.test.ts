@@ -1,4 +1,4 @@
-import { parseCreateTable } from "@skein/mysql";
+import { mapCollation, parseCreateTable } from "@skein/mysql";
 import { expect, test } from "vitest";
 import { versionRisks } from "./generated-risks.ts";
 import { jsonRisks, partitionRisks, valueRisks } from "./value-risks.ts";
@@ -153,4 +153,19 @@ test.each([
   const server = (serverVersion: string) => ({ flavor: "mysql", serverVersion, isTiDB: false }) as const;
   expect(versionRisks(table, null, server("8.0.33"), server("9.7.4"))).toHaveLength(count);
   expect(versionRisks(table, null, server("8.0.33"), server("8.0.40"))).toEqual([]);
+});
+
+test.each([
+  ["ru_0900_ai_ci", "uca1400_nopad_ai_ci", true],
+  ["uca1400_nopad_ai_cs", "0900_as_cs", true],
+  ["nb_0900_ai_ci", "uca1400_danish_nopad_ai_ci", false],
+  ["0900_ai_ci", "uca1400_nopad_ai_ci", false],
+])("%s becomes %s, and cascades may miss rows: %s", (own, other, isRisk) => {
+  const table = (collation: string) =>
+    parseCreateTable(`CREATE TABLE t (s CHAR(9) COLLATE utf8mb4_${collation}, FOREIGN KEY (s) REFERENCES p (s) ON DELETE CASCADE)`, {
+      flavor: "mariadb",
+      schema: "d",
+    });
+  expect(mapCollation(`utf8mb4_${own}`, own.includes("0900") ? "mariadb" : "mysql").name).toBe(`utf8mb4_${other}`);
+  expect(valueRisks(table(own), table(other), false, true).map(({ code }) => code)).toEqual(isRisk ? [26130] : []);
 });

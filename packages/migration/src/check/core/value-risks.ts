@@ -48,8 +48,10 @@ export function columnRisks(
     risks.push(dmErrors.unpaddedCascade([name]));
   const own = source.columns.find((each) => each.name === column.name)?.type.collation;
   const other = column.type.collation;
-  if (isTiDB && own != null && other != null && own !== other.replace(/^utf8_/, "utf8mb3_") && isCascaded(column, target))
-    risks.push(dmErrors.otherCollation([name, own, other]));
+  if (own != null && other != null && isCascaded(column, target)) {
+    const differs = isTiDB ? own !== other.replace(/^utf8_/, "utf8mb3_") : isOtherFamily && hasOtherRules(own, other);
+    if (differs) risks.push(dmErrors.otherCollation([name, own, other]));
+  }
   if (existing === null && mayHideEmoji(column)) risks.push(dmErrors.unprintableMember([name]));
   if (column.autoIncrement === true && counterMayLag(column, target, isTiDB)) risks.push(dmErrors.counterMayLag([name]));
   return risks;
@@ -87,6 +89,15 @@ export function jsonRisks({ schema, name, columns }: TableDefinition, existing: 
   return (existing?.columns ?? columns)
     .filter(({ type }) => type.name === "json")
     .map((column) => dmErrors.jsonTypesLost([`${quoteTable(schema, name)}.${quoteIdentifier(column.name)}`]));
+}
+
+/** Whether the other family's nearest collation has lost the language, or treats accents or letter case differently. */
+function hasOtherRules(own: string, other: string): boolean {
+  const [was, now] = [own, other].map((name) =>
+    /(?:(?<=utf8mb4_)(\w+_)?0900_|uca1400_((?!nopad)[^_]+_)?(?:nopad_)?)(a._c.\w*)$/.exec(name),
+  );
+  const hasLanguage = (parts: RegExpExecArray) => (parts[1] ?? parts[2]) !== undefined;
+  return was != null && now != null && (was[3] !== now[3] || hasLanguage(was) !== hasLanguage(now));
 }
 
 function isCascaded({ name }: ColumnDefinition, { foreignKeys }: TableDefinition): boolean {

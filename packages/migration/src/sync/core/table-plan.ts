@@ -275,6 +275,8 @@ function knownParts(parts: readonly (number | undefined)[]): readonly number[] |
 function isRewritable(target: TableDefinition, planned: ReadonlyMap<string, number>): boolean {
   // A MERGE table would insert it into another of its parts.
   if (tableKind(target) === "merge") return false;
+  // InnoDB takes each id of a full-text document only once.
+  if (planned.has("fts_doc_id")) return false;
   return target.columns.every((column) => column.generated !== undefined || isRowEnd(column) || planned.has(column.name.toLowerCase()));
 }
 

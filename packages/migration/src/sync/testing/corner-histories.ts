@@ -10,6 +10,11 @@ const thirtyTimes = (change: string) => `ALTER TABLE t ${Array.from({ length: 30
 const addWide = thirtyTimes("ADD a# VARCHAR(255) NOT NULL DEFAULT (REPEAT('a', 255))");
 
 export const withinMariadb: Record<string, History> = {
+  "a unique value changes in a table that numbers its full-text documents": {
+    copied: `CREATE TABLE t (FTS_DOC_ID BIGINT UNSIGNED AUTO_INCREMENT PRIMARY KEY, slug CHAR(9) UNIQUE, body TEXT, FULLTEXT (body));
+      INSERT t VALUES (1, 'a', 'hello'), (2, 'b', 'world')`,
+    logged: "UPDATE t SET slug = 'c' WHERE slug = 'a'",
+  },
   "a foreign key refers to an index that is not unique": {
     copied: `CREATE TABLE z (id INT, code INT, KEY (code)); INSERT INTO z VALUES (1, 7), (2, 8);
       CREATE TABLE a (code INT, FOREIGN KEY (code) REFERENCES z (code) ON DELETE CASCADE); INSERT INTO a VALUES (7), (8)`,

@@ -128,11 +128,15 @@ export function mapCharset(charset: string, dialect: DdlDialect): Mapped {
   return { name: charset };
 }
 
-/** Languages as MariaDB's uca1400 names and MySQL's 0900 names call them. */
+/** Languages as MariaDB's uca1400 names and MySQL's 0900 names call them. Some share their rules. */
 const languages: readonly (readonly [uca1400: string, mysql: string])[] = [
   ["croatian", "hr"],
+  ["croatian", "bs"],
+  ["croatian", "sr_latn"],
   ["czech", "cs"],
   ["danish", "da"],
+  ["danish", "nb"],
+  ["danish", "nn"],
   ["esperanto", "eo"],
   ["estonian", "et"],
   ["german2", "de_pb"],
@@ -146,6 +150,7 @@ const languages: readonly (readonly [uca1400: string, mysql: string])[] = [
   ["slovak", "sk"],
   ["slovenian", "sl"],
   ["spanish", "es"],
+  ["spanish", "gl"],
   ["spanish2", "es_trad"],
   ["swedish", "sv"],
   ["turkish", "tr"],
