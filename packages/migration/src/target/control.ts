@@ -39,17 +39,9 @@ export class Control {
     if (ids.length === 0) return;
     const startedMs = this.#world.clock.monotonicMs();
     for (;;) {
-      // Connection ids are reused after a server restart, so only this account's sessions are killed.
-      const alive = await this.run(
-        (control) =>
-          control.query(
-            `SELECT ID FROM information_schema.PROCESSLIST WHERE ID IN (${ids.join(", ")}) AND ID <> CONNECTION_ID() AND USER = SUBSTRING_INDEX(USER(), '@', 1)`,
-            signal,
-          ),
-        signal,
-      );
-      if (alive.rows.length === 0) return;
-      for (const [id] of alive.rows) {
+      const alive = await this.run((control) => ownSessions(control, ids, signal), signal);
+      if (alive.length === 0) return;
+      for (const id of alive) {
         // It may have ended by now.
         await this.run((control) => control.execute(`KILL ${control.isTiDB ? "TIDB " : ""}${id}`, signal), signal).catch(
           ignoreServerRefusal,
@@ -65,6 +57,14 @@ export class Control {
     this.#closed.abort(new DOMException("the target is closed", "AbortError"));
     this.#connection?.destroy();
   }
+}
+
+/** Connection ids are reused after a server restart, so only this account's other sessions count. */
+async function ownSessions(control: Connection, ids: readonly number[], signal: AbortSignal): Promise<number[]> {
+  const [self, account] = (await control.query("SELECT CONNECTION_ID(), SUBSTRING_INDEX(USER(), '@', 1)", signal)).rows[0] ?? [];
+  // MySQL 9 refuses to read the table of that name while any session's statement has an emoji.
+  const { rows } = await control.query("SHOW PROCESSLIST", signal);
+  return ids.filter((wanted) => rows.some(([id, user]) => Number(id) === wanted && id !== self && user === account));
 }
 
 export function sessionsTooLong(waitedMs: number, cause?: unknown): unknown {
