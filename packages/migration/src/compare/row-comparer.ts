@@ -4,8 +4,8 @@ import { TaskGroup } from "@skein/base";
 import { type ByteString, MysqlServerError, parseTextRow } from "@skein/mysql";
 import { turnOf } from "../sync/turn.ts";
 import { isStructureChange } from "./catalog.ts";
-import type { ComparedTable, Side } from "./core/compared-table.ts";
-import { allOf, type Condition, hasKey, inRange, nextBoundSql, someKeysSql } from "./core/conditions.ts";
+import { bySourceKey, type ComparedTable, type Side } from "./core/compared-table.ts";
+import { allOf, type Condition, hasKey, inRange, nextBoundsSql, someKeysSql } from "./core/conditions.ts";
 import { type Difference, keyFrom, normalized, parseRow, type RowKey, rowKey, sizeOf, type TextRow, targetSide } from "./core/rows.ts";
 import type { SampleWindow } from "./core/sample-window.ts";
 import { Buckets, Tally } from "./core/tally.ts";
@@ -102,14 +102,38 @@ export class RowComparer {
       const result = await this.#servers.at(side.server).pool.query(someKeysSql(table, side, share), signal);
       for (const values of result.rows) listed.add(keyFrom(table, values));
     }
+    if (!table.hasShortRanges)
+      for await (const page of this.#keysInWindow(table, window, signal)) {
+        const asked = page.filter((key) => !listed.has(key));
+        if (asked.length > 0) yield { found: await this.#lookUpExactly(table, asked, signal), isLast: false };
+      }
     const keys = [...listed];
     for (let from = 0; from < keys.length; from += sampleKeysPerLookup) {
-      const asked = keys.slice(from, from + sampleKeysPerLookup);
-      const { differences, isComplete } = await this.lookUp(table, asked, null, signal);
-      // A collation can match more rows than were asked for, and different ones on each side.
-      const found = { differences: differences.filter(({ key }) => asked.includes(key)), isComplete };
+      const found = await this.#lookUpExactly(table, keys.slice(from, from + sampleKeysPerLookup), signal);
       yield { found, isLast: from + sampleKeysPerLookup >= keys.length };
     }
+  }
+
+  async *#keysInWindow(table: ComparedTable, window: SampleWindow, signal: AbortSignal): AsyncGenerator<RowKey[]> {
+    const [ordered, source] = [bySourceKey(table), table.sources[0]];
+    if (ordered === null || source === undefined) return;
+    let after = window.start(ordered);
+    for (let count = 0; window.hasAllKeys || count < sampleKeys; count += sampleKeysPerLookup) {
+      const { rows } = await this.#servers
+        .at(source.server)
+        .pool.query(nextBoundsSql(ordered, source, after, 0, sampleKeysPerLookup), signal);
+      const last = rows[sampleKeysPerLookup - 1] ?? null;
+      after = JSON.stringify(last) === JSON.stringify(after) ? null : last;
+      window.noteReached(after);
+      yield rows.map((values) => keyFrom(table, values));
+      if (after === null) return;
+    }
+  }
+
+  /** A collation can match more rows than were asked for, and different ones on each side. */
+  async #lookUpExactly(table: ComparedTable, keys: readonly RowKey[], signal: AbortSignal): Promise<Findings> {
+    const { differences, isComplete } = await this.lookUp(table, keys, null, signal);
+    return { differences: differences.filter(({ key }) => keys.includes(key)), isComplete };
   }
 
   async *#byRanges(table: ComparedTable, window: SampleWindow | undefined, signal: AbortSignal): AsyncGenerator<Portion> {
@@ -137,7 +161,7 @@ export class RowComparer {
 
   async #nextBound(table: ComparedTable, side: Side, after: TextRow | null, rows: number, signal: AbortSignal): Promise<TextRow | null> {
     if (table.order.length === 0) return null;
-    const [bound = null] = (await this.#servers.at(side.server).pool.query(nextBoundSql(table, side, after, rows), signal)).rows;
+    const [bound = null] = (await this.#servers.at(side.server).pool.query(nextBoundsSql(table, side, after, rows - 1, 1), signal)).rows;
     return JSON.stringify(bound) === JSON.stringify(after) ? null : bound;
   }
 

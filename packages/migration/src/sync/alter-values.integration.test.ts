@@ -378,6 +378,14 @@ describe("the rows of a table", () => {
     expect(await warningsOf(config)).toMatchObject([{ code: 36174, detail: expect.stringContaining("(2 found)") }]);
   });
 
+  test("are all looked up after it is rebuilt, if the target sorts its keys otherwise", async () => {
+    const table = (collation: string) => `CREATE TABLE t (id CHAR(5) COLLATE ${collation} PRIMARY KEY, v INT)`;
+    const copied = `${table("utf8mb4_general_ci")}; INSERT t SELECT seq, seq FROM seq_10000_to_30100`;
+    const config = await prepare(source, target, { prepared: table("utf8mb4_bin"), copied, logged: "ALTER TABLE t MODIFY v BIGINT" });
+    await target.sql("UPDATE d.t SET v = 0 WHERE id = '20000'");
+    expect(await warningsOf(config)).toMatchObject([{ code: 26107 }, ...differing(20_000)]);
+  });
+
   test("are counted if all its columns are virtual", async () => {
     const copied = "CREATE TABLE t (a INT AS (1) VIRTUAL); INSERT t VALUES (DEFAULT), (DEFAULT)";
     const config = await prepare(source, target, { copied, logged: "DO 0" });

@@ -143,9 +143,11 @@ export class RowGuard {
     // The task filters its rows, or it has a warning about its definition.
     if (table === null) return "unknown";
     try {
-      const isWhole = (table.hasShortRanges && marks.some(({ isRebuilt }) => isRebuilt)) || (await isSmall(servers, table, signal));
+      const isRebuilt = marks.some((mark) => mark.isRebuilt);
+      const isWhole = (table.hasShortRanges && isRebuilt) || (await isSmall(servers, table, signal));
+      const sample = isWhole ? undefined : isRebuilt ? new SampleWindow({ hasAllKeys: true }) : this.#turnsOf(id).window;
       // One statement over a large table would keep the source's schema changes waiting, and every query behind them.
-      const finding = isWhole || canBeSampled(table) ? await this.#compare(servers, pairing, isWhole, signal) : "unknown";
+      const finding = isWhole || canBeSampled(table) ? await this.#compare(servers, pairing, sample, signal) : "unknown";
       await this.#caughtUp(servers, signal);
       this.#failures.delete(id);
       return finding;
@@ -159,21 +161,20 @@ export class RowGuard {
     }
   }
 
-  async #compare(servers: Servers, pairing: Pairing, isWhole: boolean, signal: AbortSignal): Promise<Finding> {
+  async #compare(servers: Servers, pairing: Pairing, sample: SampleWindow | undefined, signal: AbortSignal): Promise<Finding> {
     const { world, config, subtasks } = this.#options;
     // Other tasks and sources, tables that are dropped or being added, and ignored statements leave rows that these tables do not have.
     const isRouted = pairing.sources.some((source) => nameOf(source) !== pairing.id);
     const sharesTarget = isRouted || config.shardMode !== "" || config.filters.length > 0 || ((await subtasks?.())?.length ?? 1) > 1;
     const ends = async () => [await this.#caughtUp(servers, signal)];
     const scopes = [this.#scope((id) => id === pairing.id)];
-    const sample = isWhole ? undefined : this.#turnsOf(pairing.id).window;
     const rest = (workedMs: number, own: AbortSignal) => this.#rest(workedMs, own);
     // Each change of a parent would start the scan again. A cascade that is on its way has arrived by the second look.
     const alone = { ...pairing, ancestors: [] };
     const live = new LiveComparison({ world, servers, scopes, starts: await ends(), sharesTarget, sample, rest, ...gently }, [alone]);
     live.tables.get(pairing.id)?.ledger.changeAll();
     await settle(live, ends, signal);
-    if (live.open.length === 0) return isWhole ? "equal" : "unknown";
+    if (live.open.length === 0) return sample === undefined ? "equal" : "unknown";
     const confirmed = await lasting(live, ends, signal);
     const [first] = confirmed;
     if (first === undefined) return "unknown";

@@ -77,6 +77,19 @@ export function planComparison(sources: readonly TableFacts[], target: TableFact
 /** Whether some of its rows can be compared in short statements, however many it has. */
 export const canBeSampled = (table: ComparedTable): boolean => table.hasShortRanges || (table.isKeyUnique && table.isKeyIndexed);
 
+/** The table as ordered by its only source, whose index can list the keys in pages although the target sorts them otherwise. Else null. */
+export function bySourceKey(table: ComparedTable): ComparedTable | null {
+  const [source, ...others] = table.sources;
+  if (source === undefined || others.length > 0 || !table.isKeyUnique || !table.isKeyIndexed) return null;
+  const sortsAsItCompares = table.key.every((at) => {
+    const { type, constant } = source.columns[at] as SideColumn;
+    return constant === null && /^(?:integer|decimal|text|bytes|fixedBytes|temporal)$/.test(typeFacts[type.name].family);
+  });
+  const parts = source.definition.indexes.flatMap((index) => (index.kind === "primary" || index.kind === "unique" ? index.parts : []));
+  const isIndexOrder = parts.every(({ prefixLength, descending }) => prefixLength === undefined && descending !== true);
+  return sortsAsItCompares && isIndexOrder ? { ...table, order: table.key } : null;
+}
+
 export const nameOf = ({ schema, name }: { readonly schema: string; readonly name: string }): string => quoteTable(schema, name);
 
 function comparedNames({ definition, extracted }: TableFacts, target: TableDefinition): string[] {

@@ -27,11 +27,11 @@ export function allOf(conditions: readonly Condition[]): Condition {
   return (side) => conditions.map((condition) => condition(side)).join(" AND ");
 }
 
-/** Selects the bound that lies this many of the side's rows further on. */
-export function nextBoundSql(table: ComparedTable, side: Side, after: TextRow | null, rows: number): ByteString {
+/** Selects the bounds of the side's next rows, after it has skipped some. */
+export function nextBoundsSql(table: ComparedTable, side: Side, after: TextRow | null, skipped: number, rows: number): ByteString {
   const list = (part: "sql" | "select") => table.order.map((at) => side.columns[at]?.[part]).join(",");
   const where = inRange(table, after, null)(side);
-  return `SELECT ${list("select")} FROM ${side.sql} WHERE ${where} ORDER BY ${list("sql")} LIMIT 1 OFFSET ${rows - 1}`;
+  return `SELECT ${list("select")} FROM ${side.sql} WHERE ${where} ORDER BY ${list("sql")} LIMIT ${rows} OFFSET ${skipped}`;
 }
 
 /** Selects a source's highest keys. The target's index may sort otherwise, so it gives those that cost least. */

@@ -3,10 +3,16 @@ import type { ComparedTable } from "./compared-table.ts";
 import type { TextRow } from "./rows.ts";
 
 export class SampleWindow {
+  /** Where rows are looked up by their keys, it covers all that the source has. */
+  readonly hasAllKeys: boolean;
   #order = "";
   #after: TextRow | null = null;
   #end: TextRow | null = null;
   #turn = 0;
+
+  constructor({ hasAllKeys = false } = {}) {
+    this.hasAllKeys = hasAllKeys;
+  }
 
   /** Counts the windows since the table's first row. */
   get turn(): number {
