@@ -55,6 +55,7 @@ import {
   warnOfLeftovers,
   warnOfPresentColumns,
 } from "./shared-tables.ts";
+import { isView } from "./source-views.ts";
 import { realRenames } from "./temporary-renames.ts";
 import { TimeZones } from "./time-zones.ts";
 import { isSignedRetreat, ToolRuns } from "./tool-runs.ts";
@@ -349,10 +350,10 @@ export class DdlHandler {
     return tracker.table(pattern.schema, pattern.name) === undefined ? [] : [pattern];
   }
 
-  /** MySQL logs CREATE TABLE IF NOT EXISTS even if the table exists: its columns then say nothing about the rows that follow. */
+  /** MySQL logs CREATE TABLE IF NOT EXISTS even if a table or view has the name: its columns then say nothing about the rows that follow. */
   async #createsNothing({ what, ifExists }: StatementOutline, [table]: readonly PlaceName[], signal: AbortSignal): Promise<boolean> {
     if (this.#options.flavor !== "mysql" || !what.startsWith("create table") || !ifExists || table === undefined) return false;
-    return !this.#steps.isRepeat && (await this.#readBack.isThere(table, signal));
+    return !this.#steps.isRepeat && ((await this.#readBack.isThere(table, signal)) || (await isView(this.#options, table, signal)));
   }
 
   async #dropsByOtherName(outline: StatementOutline, event: QueryEvent, signal: AbortSignal): Promise<boolean> {
