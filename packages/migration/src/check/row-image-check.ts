@@ -1,11 +1,13 @@
 /** Gathers the facts for the precheck of row images. */
-import { type Connection, quoteTable } from "@skein/mysql";
+
+import type { Connection } from "@skein/mysql";
 import type { SubtaskConfig } from "../config/subtask-config.ts";
 import { leanestRowImage } from "../copy/source.ts";
 import { routedTables } from "../filter/core/table-selection.ts";
 import type { CheckProblem } from "./core/report.ts";
 import { rowImageProblems, type TablePair } from "./core/row-images.ts";
 import { readTables, type Source, variable } from "./source-facts.ts";
+import { readPrograms, type SourceProgram } from "./source-programs.ts";
 
 /** `readPairs` is called only if the images are partial. */
 export async function checkRowImages(
@@ -16,14 +18,18 @@ export async function checkRowImages(
 ): Promise<CheckProblem[]> {
   const rowImage = await leanestRowImage(connection, signal);
   if (rowImage === "FULL") return [];
+  const programs = connection.flavor === "mariadb" ? await readPrograms(connection, signal) : [];
+  const tables = await readPairs();
   const problems = rowImageProblems({
     rowImage,
     subtask,
     flavor: connection.flavor,
     showsReplaces: (await variable(connection, "binlog_annotate_row_events", signal)) !== "OFF",
-    replacingPrograms: connection.flavor === "mariadb" ? await replacingPrograms(connection, signal) : [],
-    tables: await readPairs(),
+    replacingPrograms: programs.filter(({ body }) => /\bREPLACE\b(?!\s*\()/i.test(body)).map(({ name }) => name),
+    tables,
   });
+  const schemas = new Set(tables.map(({ source }) => source.schema));
+  problems.push(...programs.filter(({ schema }) => schemas.has(schema)).flatMap(unloggedAssignments));
   if ((await variable(connection, "binlog_row_image", signal)).toUpperCase() === rowImage) return problems;
   // That session may never touch the task's tables.
   return problems.map(({ short_error }) => ({ severity: "warn", short_error: `in a session, ${short_error}` }));
@@ -43,13 +49,8 @@ export async function readTablePairs(source: Source, target: Connection, signal:
   );
 }
 
-async function replacingPrograms(connection: Connection, signal: AbortSignal): Promise<string[]> {
-  const { rows } = await connection.query(
-    "SELECT TRIGGER_SCHEMA, TRIGGER_NAME, ACTION_STATEMENT FROM information_schema.TRIGGERS UNION ALL " +
-      "SELECT ROUTINE_SCHEMA, ROUTINE_NAME, ROUTINE_DEFINITION FROM information_schema.ROUTINES WHERE ROUTINE_TYPE = 'FUNCTION'",
-    signal,
-  );
-  return rows
-    .filter(([, , body]) => /\bREPLACE\b(?!\s*\()/i.test(body ?? ""))
-    .map(([schema, name]) => quoteTable(schema ?? "", name ?? ""));
+function unloggedAssignments({ name, timing, body }: SourceProgram): CheckProblem[] {
+  if (timing !== "BEFORE UPDATE" || !/\bNEW\b/i.test(body)) return [];
+  const short_error = `with a partial row image, the binlog lacks what the trigger ${name} sets during INSERT … ON DUPLICATE KEY UPDATE`;
+  return [{ severity: "warn", short_error }];
 }

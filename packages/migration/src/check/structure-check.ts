@@ -1,4 +1,5 @@
 /** The precheck of each table: its definition on both servers, the rules that name it, and what the target already has in it. */
+
 import { type Connection, quoteTable, type TableDefinition } from "@skein/mysql";
 import { logsCascades } from "../copy/source.ts";
 import { dmErrors } from "../errors.ts";
@@ -23,6 +24,7 @@ import {
 import { cascadeRisks, jsonRisks, partitionRisks, valueRisks } from "./core/value-risks.ts";
 import { type RoutedSchema, readRoutedSchemas, schemaRisks } from "./schema-defaults.ts";
 import { overruledEntries, readTables, type Source, unmatchedEntries, variable } from "./source-facts.ts";
+import { switchedCheckRisks } from "./source-programs.ts";
 import { begunTables, earlierCopyRisks, leftoverRisks, writtenTableRisks } from "./target-contents.ts";
 
 const warning = ({ message }: { readonly message: string }): CheckProblem => ({ severity: "warn", short_error: message });
@@ -69,6 +71,7 @@ export async function structureProblems(
     const hasOwnCascades = hasCascades || (await logsCascades(target, signal));
     const cascadesDiffer = replicates && !hasCascades && hasOwnCascades;
     if (cascadesDiffer) links.push(...deleteLinks(definitions));
+    if (replicates && !hasCascades) problems.push(...(await switchedCheckRisks(connection, definitions, signal)).map(warning));
     const selection = selectionOf(subtask);
     if (subtask.mode !== "dump") schemas.push(...(await readRoutedSchemas(connection, selection, subtask.metaSchema, signal)));
     const isMigrated = (schema: string, table: string) => selection.filter.tableAllowed(schema, table);

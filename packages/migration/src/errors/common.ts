@@ -149,6 +149,12 @@ export const commonErrors = {
       `rows of ${tables}, or their children, may differ in the target after the source changes their parents: this MySQL ${reason}`,
     "Please restart the target with `innodb_native_foreign_keys = ON`. If the task has already replicated such changes, then run `validation repair --all-rows`.",
   ),
+  switchedChecks: check(
+    26138,
+    (program: string) =>
+      `the source's trigger or function ${program} sets foreign_key_checks, so the binlog may not tell which changes cascaded`,
+    "Please take that setting out of it, or run `validation repair --all-rows` before you switch over.",
+  ),
   filterGap: check(
     26131,
     (table: string, gap: string) => `the filters may leave ${table} with other rows in the target than you intend: ${gap}`,

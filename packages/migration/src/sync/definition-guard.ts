@@ -18,7 +18,7 @@ import {
 } from "@skein/mysql";
 import type { FilterRisks } from "../check/core/filter-risks.ts";
 import { versionRisks } from "../check/core/generated-risks.ts";
-import { keyOrderRisks, memberCascadeRisks, missedCascadeRisks, selfReferenceRisks } from "../check/core/missed-cascades.ts";
+import { keyOrderRisks, memberCascadeRisks, missedCascadeRisks, staleDeleteRisks } from "../check/core/missed-cascades.ts";
 import { cascadeRisks, memberRisks, partitionRisks, valueRisks } from "../check/core/value-risks.ts";
 import { readRoutedSchemas, schemaRisks } from "../check/schema-defaults.ts";
 import { compareDefinition, type Shown, showTable } from "../compare/definitions.ts";
@@ -305,7 +305,7 @@ async function warningsOf(
     ...memberRisks(own.definition, there),
     ...(hasCascades || cascadesDiffer ? keyOrderRisks(own.definition, cascadesDiffer) : []),
     ...(cascadesDiffer ? memberCascadeRisks(own.definition) : []),
-    ...(hasCascades ? selfReferenceRisks(own.definition) : cascadeRisks(own.definition, (of, parent) => tables.isWanted(of, parent))),
+    ...(hasCascades ? staleDeleteRisks(own.definition) : cascadeRisks(own.definition, (of, parent) => tables.isWanted(of, parent))),
     ...filterRisks(own.definition, there, hasCascades),
   ];
 }

@@ -65,8 +65,10 @@ export function setsCharset(statement: DdlStatement): boolean {
   return statement.kind === "alterDatabase" && (statement.options.charset ?? statement.options.collation) !== undefined;
 }
 
-/** The tracker keeps a FLOAT's default as servers print it, with six digits. */
+/** The tracker keeps a float's default as servers print it, which is rounded. */
 function withWrittenFloat(column: ColumnDefinition, written: ColumnSpec | undefined): ColumnDefinition {
-  const isRounded = column.type.name === "float" && written?.name === column.name && /^'?[-+.\d]/.test(written.defaultSql ?? "");
-  return isRounded && written.defaultSql !== undefined ? { ...column, defaultSql: written.defaultSql } : column;
+  if (!/^(?:float|double)$/.test(column.type.name) || written?.name !== column.name || column.defaultSql?.startsWith("(") === true)
+    return column;
+  const [, defaultSql] = /^\(?('?[-+.\de]+'?)\)?$/i.exec(written.defaultSql ?? "") ?? [];
+  return defaultSql === undefined ? column : { ...column, defaultSql };
 }

@@ -12,7 +12,7 @@ import { dmErrors } from "../errors.ts";
 import { hasRows } from "../live/servers.ts";
 import { bytesOf, nameLiteral } from "../target/core/meta-tables.ts";
 import { truncatesFractions } from "./core/ddl-session.ts";
-import { familyDifference, roundedFractions } from "./core/family-differences.ts";
+import { familyDifference, replacedNulls, roundedFractions } from "./core/family-differences.ts";
 import { lateTimes } from "./core/late-times.ts";
 import { type PlaceName, valueOfItsOwn } from "./core/written-statement.ts";
 import type { DdlHandlerOptions } from "./ddl-options.ts";
@@ -56,6 +56,7 @@ export async function refuseDifferentValues(
   const to = router.route(place.schema, place.name);
   const differences = alter.changes.flatMap((change) => [
     target.isTiDB || target.flavor !== flavor ? familyDifference(change, before, target.flavor) : null,
+    ...(target.flavor === flavor ? [] : replacedNulls(change, before)),
     target.isTiDB && truncatesFractions(event, flavor) ? roundedFractions(change, before) : null,
     differInTimestamps(options) ? lateTimes(change, before) : null,
   ]);

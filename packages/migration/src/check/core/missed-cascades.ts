@@ -66,9 +66,9 @@ export function keyOrderRisks({ schema, name, foreignKeys }: TableDefinition, is
   });
 }
 
-/** For a source with such cascades. It logs the NULL that a row's delete gives the row itself, and then the delete with the old value. */
-export function selfReferenceRisks(table: TableDefinition): CodedError[] {
-  const isOwnParent = table.foreignKeys.some((key) => key.referencedTable === table.name && key.onDelete?.toUpperCase() === "SET NULL");
-  const reason = "without a key, the target does not find a deleted row that was its own parent";
-  return isOwnParent && !hasRowKey(table) ? [dmErrors.rowsInDoubt([quoteTable(table.schema, table.name), reason])] : [];
+/** For a source with such cascades. It logs the NULL that the parent's delete gives a row, and then the row's delete with the old value. */
+export function staleDeleteRisks(table: TableDefinition): CodedError[] {
+  const getsNull = table.foreignKeys.some(({ onDelete }) => onDelete?.toUpperCase() === "SET NULL");
+  const reason = "without a key, the target does not find a row that one statement deletes together with its parent";
+  return getsNull && !hasRowKey(table) ? [dmErrors.rowsInDoubt([quoteTable(table.schema, table.name), reason])] : [];
 }

@@ -10,7 +10,7 @@ import {
 } from "@skein/mysql";
 import type { SubtaskConfig } from "../../config/subtask-config.ts";
 import { isBlob, isLoggedInPart } from "../../copy/core/row-image.ts";
-import { defaultSqlFor, defaultValue, mayBeRounded } from "../../sync/core/column-defaults.ts";
+import { defaultSqlFor, defaultValue } from "../../sync/core/column-defaults.ts";
 import type { CheckProblem } from "./report.ts";
 import { fitOf } from "./row-filters.ts";
 
@@ -102,3 +102,8 @@ function uniqueKeys({ indexes }: TableDefinition): string[][] {
 }
 
 const nameOf = ({ schema, name }: TableDefinition) => quoteTable(schema, name);
+
+/** Servers print a FLOAT default with six digits. */
+function mayBeRounded(number: string): boolean {
+  return number.replaceAll(/e.*|\D/g, "").replace(/^0+/, "").length >= 6;
+}

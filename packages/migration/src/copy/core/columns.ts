@@ -149,13 +149,19 @@ function misreadsDigits(column: ColumnDefinition, target: ColumnDefinition | und
 /** An ENUM or SET with the member '' prints different values alike, and one with 'a' and 'A' may read them alike. */
 function needsNumbers({ type }: ColumnDefinition, target: ColumnDefinition | undefined): boolean {
   if (type.name === "bit") return /^(?:integer|decimal|float|text)$/.test(familyOf(target));
-  const folded = new Set(type.members?.map((member) => member.normalize("NFD").replaceAll(/\p{M}/gu, "").toLowerCase()));
   return (
     type.members !== undefined &&
-    (folded.has("") || folded.size < type.members.length) &&
+    hasTwins(["", ...type.members]) &&
     type.name === target?.type.name &&
     type.members.every((member, at) => member === target.type.members?.[at])
   );
+}
+
+/** The Unicode collations take ß for ss, and the general ones for s. */
+function hasTwins(members: readonly string[]): boolean {
+  const { compare } = new Intl.Collator("en", { sensitivity: "base" });
+  const sorted = members.map((member) => member.normalize("NFD").replaceAll(/\p{M}/gu, "").replaceAll(/[sß]+/gi, "s")).sort(compare);
+  return sorted.some((member, at) => at > 0 && compare(member, sorted[at - 1] as string) === 0);
 }
 
 function encodedColumn({ type }: ColumnDefinition, target: ColumnDefinition, isJsonExact: boolean): EncodedColumn {

@@ -48,18 +48,14 @@ function parsedValue(text: string, { name, charset, members }: ColumnType): Valu
   const { family } = typeFacts[name];
   if (family === "integer") return /^-?\d+$/.test(text) ? wholeNumber(text) : undefined;
   if (family === "decimal") return text.replace(/^0+(?=\d)/, "");
-  if (family === "float") return name === "double" || !mayBeRounded(text) ? Number(text) : undefined;
+  // A FLOAT's 19999.99 is printed as 20000.
+  if (family === "float") return name === "double" || Number(text) === 0 ? Number(text) : undefined;
   if (family === "temporal") return name !== "timestamp" || text.startsWith("0000") ? text : undefined;
   if (family === "bytes") return plainAscii.test(text) ? text : undefined;
   if (text.includes("?")) return undefined;
   if (family === "members") return members?.includes("") === true ? undefined : bytesOf(text);
   if (family !== "text" || /^(?:ucs2|utf16|utf32)/.test(charset ?? "")) return undefined;
   return plainAscii.test(text) || charset?.startsWith("utf8") === true ? bytesOf(text) : undefined;
-}
-
-/** Servers print a FLOAT default with six digits. */
-export function mayBeRounded(number: string): boolean {
-  return number.replaceAll(/e.*|\D/g, "").replace(/^0+/, "").length >= 6;
 }
 
 function wholeNumber(text: string): number | bigint {

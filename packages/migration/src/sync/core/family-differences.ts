@@ -79,6 +79,26 @@ export function familyDifference(
     : { condition, problem: `MySQL and MariaDB convert some values of ${old.name} from ${from} to ${to} differently` };
 }
 
+const zeroDefault = /^(?:NULL|''|b?'?0[-0:. ]*'?)$/;
+
+/** Where a lenient ALTER forbids NULL, MySQL puts the type's zero in its place. MariaDB puts the old default, unless it copies the table. */
+export function replacedNulls(change: AlterTable["changes"][number], table: TableDefinition | undefined): ValueDifference[] {
+  return madeNotNull(change).flatMap((name) => {
+    const { defaultSql = "NULL", type } = findColumn(table?.columns ?? [], name) ?? {};
+    const isZero = typeof type?.charset === "string" ? /^(?:NULL|'')$/.test(defaultSql) : zeroDefault.test(defaultSql);
+    if (isZero) return [];
+    // The target knows best whether the column takes NULL. If it does not, IS NULL would match zero dates.
+    return { condition: `${nameLiteral(name)} <=> NULL`, problem: `MySQL and MariaDB replace NULL in ${name} differently` };
+  });
+}
+
+function madeNotNull(change: AlterTable["changes"][number]): string[] {
+  if (change.kind === "addIndex") return change.index.kind === "primary" ? change.index.parts.flatMap(({ column }) => column ?? []) : [];
+  if (change.kind !== "modifyColumn" && change.kind !== "changeColumn") return [];
+  const { name, nullable, keys } = change.column;
+  return nullable === false || keys?.includes("primary") === true ? [change.kind === "changeColumn" ? change.from : name] : [];
+}
+
 /** For a source that truncates fractional seconds and a target that can only round them. */
 export function roundedFractions(change: AlterTable["changes"][number], table: TableDefinition | undefined): ValueDifference | null {
   if ((change.kind !== "modifyColumn" && change.kind !== "changeColumn") || !change.column.type.name.includes("time")) return null;
@@ -127,6 +147,11 @@ function unportableValues({ name, type: from }: ColumnDefinition, { type: to }: 
   if (from.name === "float" && from.decimals === undefined && /^(?:text|bytes|fixedBytes)$/.test(newFamily))
     return `${value} <> 0 AND ABS(${value}) NOT BETWEEN 1e-4 AND 1e10`;
   if (family === "json" && /^(?:decimal|float|bit)$/.test(newFamily)) return `NOT ${matches("^-?[0-9]")}`;
+  // One family keeps the padding of the CHAR.
+  if (from.name === "char" && to.name === "binary" && from.length === to.length && from.charset?.startsWith("utf") === false)
+    return `LENGTH(${value}) < ${to.length ?? 1}`;
+  if (newFamily === "text" && family === "bytes" && (to.charset ?? tableCharset) === "ascii")
+    return `CONVERT(HEX(${value}) USING utf8mb4) REGEXP ${textLiteral("^(..)*[89A-F]")}`;
   if (newFamily === "text" && (family === "bytes" || from.name === "binary") && (to.charset ?? tableCharset).startsWith("utf8"))
     return `NOT CAST(CONVERT(${value} USING utf8mb4) AS BINARY) <=> CAST(${value} AS BINARY)`;
   return null;

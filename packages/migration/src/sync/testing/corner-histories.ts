@@ -10,6 +10,11 @@ const thirtyTimes = (change: string) => `ALTER TABLE t ${Array.from({ length: 30
 const addWide = thirtyTimes("ADD a# VARCHAR(255) NOT NULL DEFAULT (REPEAT('a', 255))");
 
 export const withinMariadb: Record<string, History> = {
+  "the collation takes two members for the same": {
+    copied:
+      "SET sql_mode = ''; CREATE TABLE t (id INT PRIMARY KEY, e ENUM('Masse', 'Maße') COLLATE utf8mb4_unicode_ci); INSERT t VALUES (1, 2)",
+    logged: "DO 0",
+  },
   "a unique value changes in a table that numbers its full-text documents": {
     copied: `CREATE TABLE t (FTS_DOC_ID BIGINT UNSIGNED AUTO_INCREMENT PRIMARY KEY, slug CHAR(9) UNIQUE, body TEXT, FULLTEXT (body));
       INSERT t VALUES (1, 'a', 'hello'), (2, 'b', 'world')`,

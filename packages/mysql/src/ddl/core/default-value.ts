@@ -17,11 +17,23 @@ export function canonicalDefault(sql: string, type: ColumnType, flavor: ServerFl
   if (literal.value === null) return "NULL";
   // MariaDB takes any default of these as an expression.
   if (flavor === "mariadb" && literal.isNumber && /text$|blob$/.test(type.name)) return inner;
+  if (literal.isNumber && /char$|binary$/.test(type.name) && needsServer(inner, type)) return sql;
   const value = canonicalValue(literal.value, literal.isNumber, type, flavor);
   if (value === undefined) return sql;
   if (type.name === "bit") return `b'${value}'`;
   const bare = flavor === "mariadb" && (integers.has(type.name) || ["decimal", "float", "double", "year"].includes(type.name));
   return bare ? value : stringSql(value);
+}
+
+/** Numbers whose text is not their digits: bits, floats, and the bytes of wide characters. */
+function needsServer(number: string, { charset }: ColumnType): boolean {
+  return number.includes("0x") ? /^(?:ucs2|utf16|utf32)/.test(charset ?? "") : /b'|[\d.]e/i.test(number);
+}
+
+/** A collation may tell members apart by their letter case. */
+function memberNamed({ members = [] }: ColumnType, written: string): string | undefined {
+  const name = members.includes(written) ? written : written.replace(/ +$/, "");
+  return members.includes(name) ? name : members.find((member) => member.toLowerCase() === name.toLowerCase());
 }
 
 function bracketedLiteral(sql: string): string {
@@ -106,25 +118,19 @@ function canonicalValue(value: string, isNumber: boolean, type: ColumnType, flav
       return temporal(value, type, flavor);
     case "enum": {
       if (isNumber) return type.members?.[Number(digits) - 1];
-      return type.members?.find((member) => member.toLowerCase() === value.trimEnd().toLowerCase()) ?? value;
+      return memberNamed(type, value) ?? value;
     }
     case "set": {
       if (isNumber) return type.members?.filter((_, index) => (BigInt(digits) >> BigInt(index)) & 1n).join(",");
-      const wanted = new Set(
-        value
-          .toLowerCase()
-          .split(",")
-          .map((member) => member.trimEnd()),
-      );
-      const members = type.members?.filter((member) => wanted.has(member.toLowerCase())) ?? [];
-      return members.length < [...wanted].filter(Boolean).length ? value : members.join(",");
+      const wanted = value.split(",").map((name) => memberNamed(type, name) ?? (name.trim() === "" ? "" : null));
+      return wanted.includes(null) ? value : type.members?.filter((member) => wanted.includes(member)).join(",");
     }
     default: {
-      const text = isHex ? hexText() : value;
+      const text = isHex ? hexText() : ((isNumber ? decimalText(value, value.split(".")[1]?.length ?? 0) : undefined) ?? value);
       // Bytes beyond ASCII are not characters: they stay hexadecimal.
       if (isHex && /[\x80-\xff]/.test(text)) return undefined;
       if (type.name === "char") return text.replace(/ +$/, "");
-      return type.name === "binary" ? text.padEnd(type.length ?? 1, "\0") : text;
+      return type.name === "binary" ? text + "\0".repeat(Math.max(0, (type.length ?? 1) - new TextEncoder().encode(text).length)) : text;
     }
   }
 }
@@ -185,7 +191,7 @@ function temporal(value: string, type: ColumnType, flavor: ServerFlavor): string
     const date = `${fullYear}-${two(month)}-${two(day)}`;
     return type.name === "date" ? date : `${date} ${clock}`;
   };
-  if (/^0+$/.test(value)) return shape("0000", "0", "0", `00:00:00${fraction("")}`);
+  if (/^0[-0/.: ]*$/.test(value)) return shape("0000", "0", "0", `00:00:00${fraction("")}`);
   const found = /^(\d{2,4})[-/.](\d{1,2})[-/.](\d{1,2})(?:[ T]+(\d{1,2})(?::(\d{1,2})(?::(\d{1,2})(?:\.(\d*))?)?)?)?$/.exec(value);
   if (found !== null) {
     return shape(

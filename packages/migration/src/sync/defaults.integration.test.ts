@@ -1,0 +1,52 @@
+/** What rows get from a default, or in place of a NULL, between the families. */
+import { type DatabaseServer, startMariadb, startMysql } from "@skein/servers";
+import { afterAll, beforeAll, describe, expect, test } from "vitest";
+import { catchUp, check, prepare } from "./testing/history.ts";
+import { expectEqual, world } from "./testing/running-unit.ts";
+
+const servers = new AsyncDisposableStack();
+let mariadb: DatabaseServer;
+let mysql: DatabaseServer;
+beforeAll(async () => {
+  const own = (server: DatabaseServer) => servers.use(server);
+  [mariadb, mysql] = await Promise.all([startMariadb(world).then(own), startMysql(world).then(own)]);
+});
+afterAll(() => servers.disposeAsync());
+
+describe.each([
+  ["to MySQL", () => [mariadb, mysql] as const],
+  ["to MariaDB", () => [mysql, mariadb] as const],
+])("%s", (_name, pair) => {
+  test.each([
+    "a ENUM('m', 'M') COLLATE utf8mb4_bin DEFAULT 'M', b SET('r', 'R') COLLATE utf8mb4_bin DEFAULT 'R', c ENUM('x', '', '\t') DEFAULT '\t'",
+    "a VARCHAR(9) DEFAULT 00000, b VARCHAR(9) DEFAULT .50, c VARCHAR(9) DEFAULT 1e3",
+    "a FLOAT DEFAULT 19999.99, b FLOAT DEFAULT 0.9999999, c FLOAT DEFAULT (52.520008)",
+    "a DATETIME DEFAULT '00-00-00 00:00:00', b BINARY(3) DEFAULT 'é', c CHAR(2) CHARSET utf16 DEFAULT 0x0041",
+  ])("copied and new tables keep %s", async (columns) => {
+    const create = (name: string) => `SET sql_mode = ''; CREATE TABLE ${name} (id INT PRIMARY KEY, ${columns}) CHARSET utf8mb4`;
+    const insert = (id: number) =>
+      `SET sql_mode = '', binlog_row_image = MINIMAL; INSERT d.t (id) VALUES (${id}); INSERT d.u (id) VALUES (${id})`;
+    await catchUp(await prepare(...pair(), { copied: create("t"), logged: `${create("u")}; ${insert(1)}` }));
+    for (const server of pair()) await server.sql(insert(2));
+    expect(await expectEqual(...pair(), "d")).toBe(4);
+    const digits = await Promise.all(pair().map((server) => server.sql("SELECT a + 0e0 a FROM d.t UNION ALL SELECT c + 0e0 FROM d.u")));
+    expect(digits[1]).toEqual(digits[0]);
+  });
+
+  test.each([
+    ["INT DEFAULT 5", "NULL", "MODIFY n INT NOT NULL DEFAULT 5", true],
+    ["CHAR(3) DEFAULT '0'", "NULL", "ADD PRIMARY KEY (n)", true],
+    ["INT DEFAULT 0", "NULL", "MODIFY n INT NOT NULL", false],
+    ["INT", "NULL", "MODIFY n INT NOT NULL DEFAULT 5", false],
+    ["INT DEFAULT 5", "1", "MODIFY n INT NOT NULL", false],
+    ["CHAR(5) CHARSET latin1", "'a'", "MODIFY n BINARY(5)", true],
+    ["VARBINARY(5)", "0x41E9", "MODIFY n VARCHAR(5) CHARSET ascii", true],
+    ["VARBINARY(5)", "0x4949", "MODIFY n VARCHAR(5) CHARSET ascii", false],
+  ])("a %s with %s stops a lenient %s: %s", (type, value, change, stops) =>
+    check(...pair(), {
+      copied: `CREATE TABLE t (n ${type}); INSERT t VALUES (${value})`,
+      logged: `SET sql_mode = ''; ALTER TABLE t ${change}`,
+      ...(stops ? { stopsWith: 36061 } : {}),
+    }),
+  );
+});
