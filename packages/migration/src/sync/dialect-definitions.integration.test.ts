@@ -197,3 +197,12 @@ test("MySQL's CREATE TABLE IF NOT EXISTS makes no table while a view has the nam
   await catchUp(await prepare(mysql8, mariadb10, { copied: "CREATE VIEW v AS SELECT 1", logged }));
   expect(await mariadb10.sql("SHOW TABLES FROM d")).toEqual([{ Tables_in_d: "kept" }]);
 });
+
+test("an unnamed long unique key reaches MySQL although an index has its first column's name", async () => {
+  const history = { copied: "CREATE TABLE t (id INT PRIMARY KEY, a CHAR(9), b TEXT, KEY (a))", logged: "INSERT t (id) VALUES (1)" };
+  const config = await prepare(mariadb10, mysql9, history);
+  await catchUp(config);
+  await mariadb10.sql("ALTER TABLE d.t ADD UNIQUE (a, b)");
+  await catchUp(config);
+  expect(await mysql9.sql("SHOW INDEX FROM d.t WHERE Key_name = 'a_2' AND NOT Non_unique")).toHaveLength(2);
+});

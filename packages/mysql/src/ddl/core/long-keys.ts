@@ -7,7 +7,7 @@ import { charsetBytesMax } from "./collations.ts";
 import { findColumn, keyPartBytesMax } from "./table-builder.ts";
 
 /** The same object if MySQL takes the key as it is. */
-export function withShortParts(index: IndexSpec, { columns }: TableDefinition): IndexSpec {
+export function withShortParts(index: IndexSpec, { columns, indexes }: TableDefinition): IndexSpec {
   if (index.kind !== "unique" && index.kind !== "index") return index;
   const keyed = index.parts.map(({ column }) => findColumn(columns, column ?? ""));
   const sizes = keyed.map((column, at) => (column === undefined ? 0 : keyBytes(column, index.parts[at]?.prefixLength)));
@@ -20,7 +20,10 @@ export function withShortParts(index: IndexSpec, { columns }: TableDefinition): 
   });
   if (parts.every((part, at) => part === index.parts[at])) return index;
   const { using: _, ...rest } = index;
-  const name = index.name ?? (index.kind === "unique" ? index.parts[0]?.column : null);
+  // MySQL would not name a key of hashes after its first column, and that name may be taken.
+  const columnsOf = (key: Pick<IndexSpec, "parts">) => key.parts.map(({ column }) => column?.toLowerCase()).join();
+  const made = indexes.findLast((other) => other.kind === "unique" && columnsOf(other) === columnsOf(index));
+  const name = index.name ?? (index.kind === "unique" ? (made?.name ?? index.parts[0]?.column) : null);
   return { ...rest, parts, ...(name == null ? {} : { name }) };
 }
 
