@@ -358,6 +358,19 @@ describe("the rows of a table", () => {
     expect(await warningsOf({ ...config, routes })).toMatchObject(differing(2));
   });
 
+  test("show a lost delete if a route only renames its database, unless the target has another task", async () => {
+    const config = await prepare(source, target, { copied: numbered(3), logged: "DO 0" });
+    await target.sql(`CREATE DATABASE renamed; RENAME TABLE d.t TO renamed.t; INSERT renamed.t VALUES (9, 9);
+      CREATE TABLE dm_meta.other_syncer_checkpoint (id INT)`);
+    const noExtracts = { extractTable: null, extractSchema: null, extractSource: null };
+    const routes = [{ schemaPattern: "d", tablePattern: "", targetSchema: "renamed", targetTable: "", ...noExtracts }];
+    expect(await warningsOf({ ...config, mode: "all", routes })).toEqual([]);
+    await target.sql("DROP TABLE dm_meta.other_syncer_checkpoint");
+    expect(await warningsOf({ ...config, mode: "all", routes })).toMatchObject([
+      { code: 36174, detail: expect.stringContaining('id="9"') },
+    ]);
+  });
+
   test("are sampled if it is large, also if the target has none", async () => {
     const config = await prepare(source, target, { copied: numbered(22_100), logged: "DO 0" });
     await target.sql("TRUNCATE d.t");

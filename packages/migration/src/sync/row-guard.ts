@@ -24,6 +24,7 @@ import type { Router } from "../filter/core/router.ts";
 import type { TaskSubtasks } from "../shard/key-collisions.ts";
 import type { Target } from "../target/target.ts";
 import type { AlteredTable, ComparisonQueue } from "./core/altered-tables.ts";
+import { mayHaveOthersRows } from "./others-rows.ts";
 import type { RowWarnings } from "./row-warnings.ts";
 import type { Tables } from "./tables.ts";
 
@@ -36,7 +37,7 @@ export interface RowGuardOptions {
   readonly warnings: RowWarnings;
   readonly target: Target;
   readonly router: Router;
-  readonly tables: Pick<Tables, "isWanted">;
+  readonly tables: Pick<Tables, "isWanted" | "originOf">;
   readonly hasApplied: (position: Position) => boolean;
   /** Waits while the task is throttled. */
   readonly pace: ((signal: AbortSignal) => Promise<void>) | undefined;
@@ -162,10 +163,8 @@ export class RowGuard {
   }
 
   async #compare(servers: Servers, pairing: Pairing, sample: SampleWindow | undefined, signal: AbortSignal): Promise<Finding> {
-    const { world, config, subtasks } = this.#options;
-    // Other tasks and sources, tables that are dropped or being added, and ignored statements leave rows that these tables do not have.
-    const isRouted = pairing.sources.some((source) => nameOf(source) !== pairing.id);
-    const sharesTarget = isRouted || config.shardMode !== "" || config.filters.length > 0 || ((await subtasks?.())?.length ?? 1) > 1;
+    const { world } = this.#options;
+    const sharesTarget = await mayHaveOthersRows(this.#options, pairing, signal);
     const ends = async () => [await this.#caughtUp(servers, signal)];
     const scopes = [this.#scope((id) => id === pairing.id)];
     const rest = (workedMs: number, own: AbortSignal) => this.#rest(workedMs, own);
