@@ -19,6 +19,7 @@ describe.each([
 ])("%s", (_name, pair) => {
   test.each([
     "a ENUM('m', 'M') COLLATE utf8mb4_bin DEFAULT 'M', b SET('r', 'R') COLLATE utf8mb4_bin DEFAULT 'R', c ENUM('x', '', '\t') DEFAULT '\t'",
+    "a ENUM('x', 'café') DEFAULT 'CAFE', c INT DEFAULT (-1)",
     "a VARCHAR(9) DEFAULT 00000, b VARCHAR(9) DEFAULT .50, c VARCHAR(9) DEFAULT 1e3",
     "a FLOAT DEFAULT 19999.99, b FLOAT DEFAULT 0.9999999, c FLOAT DEFAULT (52.520008)",
     "a DATETIME DEFAULT '00-00-00 00:00:00', b BINARY(3) DEFAULT 'é', c CHAR(2) CHARSET utf16 DEFAULT 0x0041",
@@ -36,6 +37,8 @@ describe.each([
   test.each([
     ["INT DEFAULT 5", "NULL", "MODIFY n INT NOT NULL DEFAULT 5", true],
     ["CHAR(3) DEFAULT '0'", "NULL", "ADD PRIMARY KEY (n)", true],
+    ["ENUM('', 'a') DEFAULT ''", "NULL", "MODIFY n ENUM('', 'a') NOT NULL", true],
+    ["VARBINARY(3) DEFAULT '0'", "NULL", "MODIFY n VARBINARY(3) NOT NULL", true],
     ["INT DEFAULT 0", "NULL", "MODIFY n INT NOT NULL", false],
     ["INT", "NULL", "MODIFY n INT NOT NULL DEFAULT 5", false],
     ["INT DEFAULT 5", "1", "MODIFY n INT NOT NULL", false],

@@ -79,13 +79,16 @@ export function familyDifference(
     : { condition, problem: `MySQL and MariaDB convert some values of ${old.name} from ${from} to ${to} differently` };
 }
 
-const zeroDefault = /^(?:NULL|''|b?'?0[-0:. ]*'?)$/;
+/** That of an ENUM is its error value, which no default can name. */
+function isZeroOf(type: string, literal: string): boolean {
+  return /char$|text$|binary$|blob$|^set$/.test(type) ? literal === "''" : type !== "enum" && /^b?'?0[-0:. ]*'?$/.test(literal);
+}
 
 /** Where a lenient ALTER forbids NULL, MySQL puts the type's zero in its place. MariaDB puts the old default, unless it copies the table. */
 export function replacedNulls(change: AlterTable["changes"][number], table: TableDefinition | undefined): ValueDifference[] {
   return madeNotNull(change).flatMap((name) => {
     const { defaultSql = "NULL", type } = findColumn(table?.columns ?? [], name) ?? {};
-    const isZero = typeof type?.charset === "string" ? /^(?:NULL|'')$/.test(defaultSql) : zeroDefault.test(defaultSql);
+    const isZero = defaultSql === "NULL" || isZeroOf(type?.name ?? "", defaultSql);
     if (isZero) return [];
     // The target knows best whether the column takes NULL. If it does not, IS NULL would match zero dates.
     return { condition: `${nameLiteral(name)} <=> NULL`, problem: `MySQL and MariaDB replace NULL in ${name} differently` };

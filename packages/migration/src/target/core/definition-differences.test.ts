@@ -134,3 +134,8 @@ test("a foreign key that the target has twice is a difference", () => {
     expect.stringContaining("has 1 of these and the target 2"),
   ]);
 });
+
+test("a negative number as an expression default is compared by its value", () => {
+  expect(differences(["mysql", "(a int DEFAULT (-(1)))"], ["mariadb", "(a int DEFAULT -1)"])).toEqual([]);
+  expect(differences(["mysql", "(a int DEFAULT (-(1)))"], ["mariadb", "(a int DEFAULT -2)"])).toHaveLength(1);
+});

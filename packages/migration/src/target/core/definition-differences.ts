@@ -297,7 +297,9 @@ function defaultText({ defaultSql, type, generated, autoIncrement }: ColumnDefin
   const isSameFamily = source === target;
   if (defaultSql === undefined || generated !== undefined || autoIncrement) return undefined;
   if (/^\(?NULL\)?$/i.test(defaultSql)) return "NULL";
-  const bare = isSameFamily ? defaultSql : defaultSql.replace(/^\((?:_\w+ ?)?('(?:[^'\\]|''|\\.)*'|-?[\d.]+|0x\w*|x'')\)$/s, "$1");
+  // MySQL prints DEFAULT (-1) as (-(1)).
+  const signed = defaultSql.replace(/^\(-\(([\d.]+)\)\)$/, "(-$1)");
+  const bare = isSameFamily ? defaultSql : signed.replace(/^\((?:_\w+ ?)?('(?:[^'\\]|''|\\.)*'|-?[\d.]+|0x\w*|x'')\)$/s, "$1");
   if (!/^(?:'(?:[^'\\]|''|\\.)*'|[-\d.e+]+|[bx]'\w*'|0x\w*)$/s.test(bare)) return computed;
   if (bare === "x''") return "''";
   if (type.name.endsWith("binary") && target !== "tidb") return bytesText(bare);

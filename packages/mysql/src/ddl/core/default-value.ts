@@ -30,10 +30,13 @@ function needsServer(number: string, { charset }: ColumnType): boolean {
   return number.includes("0x") ? /^(?:ucs2|utf16|utf32)/.test(charset ?? "") : /b'|[\d.]e/i.test(number);
 }
 
-/** A collation may tell members apart by their letter case. */
+/** A collation may tell members apart by their letter case or accents, or ignore both. */
 function memberNamed({ members = [] }: ColumnType, written: string): string | undefined {
   const name = members.includes(written) ? written : written.replace(/ +$/, "");
-  return members.includes(name) ? name : members.find((member) => member.toLowerCase() === name.toLowerCase());
+  const lower = (text: string) => text.toLowerCase();
+  const plain = (text: string) => lower(text).normalize("NFD").replaceAll(/\p{M}/gu, "");
+  const findBy = (fold: typeof lower) => members.find((member) => fold(member) === fold(name));
+  return members.includes(name) ? name : (findBy(lower) ?? findBy(plain));
 }
 
 function bracketedLiteral(sql: string): string {
