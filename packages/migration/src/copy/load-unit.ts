@@ -34,6 +34,7 @@ import { tableDifferences } from "./table-differences.ts";
 
 /** More connections do not help: a few saturate the target. */
 const connectionsMax = 16;
+
 interface LoadOptions {
   readonly worker: string;
   readonly subtasks?: TaskSubtasks | undefined;
@@ -273,7 +274,7 @@ class LoadUnit implements Unit {
     }
     if (this.#config.mode !== "load&sync")
       this.#differences = [
-        ...(metadata === null ? [] : momentWarnings(metadata, tables.values())),
+        ...(metadata === null ? [] : laterRowWarnings(metadata, tables.values())),
         ...(await tableDifferences({ target, flavor, log: this.#log }, tables.values(), signal)),
       ];
     if (metadata !== null) await this.#saveWatermarks(target, metadata, tables, flavor);
@@ -351,7 +352,7 @@ function readUntil({ position, after, afterOtherEngines }: DumpMetadata, definit
 }
 
 /** Not stored: if the task goes on to replicate, that brings the tables to one moment. */
-function momentWarnings(metadata: DumpMetadata, tables: Iterable<LoadedTable>): CodedError[] {
+function laterRowWarnings(metadata: DumpMetadata, tables: Iterable<LoadedTable>): CodedError[] {
   const [first, ...others] = [...tables].filter(
     ({ definition }) => comparePositions(readUntil(metadata, definition), metadata.position) > 0,
   );

@@ -2,9 +2,10 @@
  * The block-allow list that a source's changed rules stand for. Rules show only `do-dbs` and `do-tables`, and each of these switches its
  * ignore list off, so the form of the new list is chosen to exclude what the former one did.
  */
+
 import type { TaskShape } from "../config/task-keys.ts";
 import { dmErrors } from "../errors.ts";
-import { compilePattern } from "../filter/core/name-pattern.ts";
+import { compilePattern, isPlainName } from "../filter/core/name-pattern.ts";
 
 type List = TaskShape["block-allow-list"][string];
 type Entry = List["do-tables"][number];
@@ -61,14 +62,12 @@ const entryOf = ({ schema, table }: RulePattern): Entry => ({ "db-name": schema,
 const isSame = (entry: Entry, schema: string, table: string) =>
   entry["db-name"] === schema && everyTable(entry["tbl-name"]) === everyTable(table);
 
-const isName = (pattern: string) => !/^~|[*?[]/.test(pattern);
-
 /** True only if it is certain, whether or not case counts. */
 const covers = (patterns: readonly string[], inner: string) =>
-  patterns.some((outer) => outer === "*" || outer === inner || (isName(inner) && compilePattern(outer, true).matches(inner)));
+  patterns.some((outer) => outer === "*" || outer === inner || (isPlainName(inner) && compilePattern(outer, true).matches(inner)));
 
 /** False only if it is certain, whether or not case counts. */
 function mayOverlap(one: string, other: string): boolean {
-  const [pattern, name] = isName(one) ? [other, one] : [one, other];
-  return !isName(name) || [true, false].some((caseSensitive) => compilePattern(pattern, caseSensitive).matches(name));
+  const [pattern, name] = isPlainName(one) ? [other, one] : [one, other];
+  return !isPlainName(name) || [true, false].some((caseSensitive) => compilePattern(pattern, caseSensitive).matches(name));
 }

@@ -45,7 +45,7 @@ export interface Replication {
   readonly filter: TableFilter;
   /** Other sources may write to the same schemas. */
   readonly isSharded: boolean;
-  readonly tables: Pick<Tables, "isWanted" | "repeatsCascades">;
+  readonly tables: Pick<Tables, "isWanted" | "hasLoggedCascades">;
   /** The structure that rows are read with now. Null if none is known yet, or if shards wait. */
   readonly tracked: (schema: string, table: string) => TableDefinition | null;
   readonly filterRisks: FilterRisks;
@@ -262,7 +262,7 @@ export class DefinitionGuard {
     }
     const withSchemas = this.#schemasMark !== null || (withWarned && this.#schemaWarnings.length > 0);
     const schemas = !withSchemas ? null : isSharded ? [] : await readRoutedSchemas(source, replication, target.metaSchema, signal, textOf);
-    const hasCascades = !tables.repeatsCascades && (await logsCascades(source, signal));
+    const hasCascades = await tables.hasLoggedCascades(source, signal);
     return { read, schemas, hasCascades, serverVersion: source.serverVersion, end: await currentPosition(source, signal) };
   }
 

@@ -11,7 +11,6 @@ import {
 } from "@skein/mysql";
 import { mentions } from "../check/core/dependencies.ts";
 import { cascadeRisks, columnRisks } from "../check/core/value-risks.ts";
-import { logsCascades } from "../copy/source.ts";
 import { dmErrors } from "../errors.ts";
 import { hasRows } from "../live/servers.ts";
 import { bytesOf } from "../target/core/meta-tables.ts";
@@ -117,7 +116,7 @@ async function endedRisks(
   });
   const cascadesOf = (table: TableDefinition) => cascadeRisks(table, (schema, name) => tables.isWanted(schema, name));
   const dropped = cascadesOf(before).filter(({ detail }) => !cascadesOf(after).some((kept) => kept.detail === detail));
-  const missed = dropped.length === 0 || (await hasCascades({ tables, source }, signal)) ? [] : dropped;
+  const missed = dropped.length === 0 || (await tables.hasLoggedCascades(await source(), signal)) ? [] : dropped;
   return [...computed, ...missed].map(({ detail }) => `until its last schema change, ${detail}`);
 }
 
@@ -136,11 +135,7 @@ async function mayMissCascades(
       cascading(before).every((old) => old.name !== name) &&
       (tables.mayBeCopied(after.schema, after.name, end) || tables.mayBeCopied(referencedSchema ?? after.schema, referencedTable, end)),
   );
-  return isAtRisk && !(await hasCascades({ tables, source }, signal));
-}
-
-async function hasCascades({ tables, source }: Pick<DdlHandlerOptions, "tables" | "source">, signal: AbortSignal): Promise<boolean> {
-  return !tables.repeatsCascades && (await logsCascades(await source(), signal));
+  return isAtRisk && !(await tables.hasLoggedCascades(await source(), signal));
 }
 
 /** Whether the ALTER renames, converts or numbers a column, or may drop duplicates. */

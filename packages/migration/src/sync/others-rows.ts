@@ -1,7 +1,9 @@
 /** Whether a table of the target may rightly have rows that the source lacks. If it may not, such a row is a lost delete. */
+
 import type { Pairing } from "../compare/catalog.ts";
 import { nameOf } from "../compare/core/compared-table.ts";
 import type { SubtaskConfig } from "../config/subtask-config.ts";
+import { isPlainName } from "../filter/core/name-pattern.ts";
 import type { TaskSubtasks } from "../shard/key-collisions.ts";
 import { textLiteral, textOf } from "../target/core/meta-tables.ts";
 import type { Target } from "../target/target.ts";
@@ -27,7 +29,7 @@ function onlyRenamesSchemas({ routes }: SubtaskConfig): boolean {
   return routes.every(
     ({ schemaPattern, targetSchema, targetTable }) =>
       targetTable === "" &&
-      !/^~|[*?[]/.test(schemaPattern) &&
+      isPlainName(schemaPattern) &&
       routes.every((other) => other.targetSchema !== targetSchema || other.schemaPattern === schemaPattern),
   );
 }

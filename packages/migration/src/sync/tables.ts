@@ -1,6 +1,7 @@
 /** Resolves each table in the binlog: its current definition, target table, row decoder, write plan and filters. */
 
 import {
+  type Connection,
   columnType,
   createRowDecoder,
   hasHiddenPeriod,
@@ -15,7 +16,7 @@ import {
   type TableDefinition,
   type TableMap,
 } from "@skein/mysql";
-import { listTables } from "../copy/source.ts";
+import { listTables, logsCascades } from "../copy/source.ts";
 import { dmErrors } from "../errors.ts";
 import type { ExpressionFilter, RowFilter } from "../expression/core/expression-filter.ts";
 import type { EventFilter, FilterDecision } from "../filter/core/event-filter.ts";
@@ -253,6 +254,11 @@ export class Tables {
 
   get repeatsCascades(): boolean {
     return this.#options.targets.repeatsCascades;
+  }
+
+  /** Whether the source logs its cascades, and no rows have come without theirs. */
+  async hasLoggedCascades(source: Connection, signal: AbortSignal): Promise<boolean> {
+    return !this.repeatsCascades && (await logsCascades(source, signal));
   }
 
   /** Plans keep the order of joined tables from now on, so the rows of earlier plans must be applied. */

@@ -1,8 +1,10 @@
 /** The task and source that replicate from the new side to the old one. */
+
 import { hexDigest } from "@skein/base";
 import type { Pairing, TablePlace } from "../../compare/catalog.ts";
 import { nameOf } from "../../compare/core/compared-table.ts";
 import type { RouteRule, SubtaskConfig } from "../../config/subtask-config.ts";
+import { isPlainName } from "../../filter/core/name-pattern.ts";
 
 export const backSuffix = "-back";
 const sourceIdLengthMax = 32;
@@ -85,5 +87,5 @@ function route(from: Omit<TablePlace, "server">, to: Omit<TablePlace, "server">)
 
 /** A pattern that matches only this name. */
 function exactly(name: string): string {
-  return /^~|[*?[]/.test(name) ? `~^${name.replace(/[\\^$.*+?()[\]{}|]/g, "\\$&")}$` : name;
+  return isPlainName(name) ? name : `~^${name.replace(/[\\^$.*+?()[\]{}|]/g, "\\$&")}$`;
 }

@@ -11,6 +11,9 @@ export interface NamePattern {
   matches(name: string): boolean;
 }
 
+/** Neither a wildcard nor a regular expression, so it matches only itself. */
+export const isPlainName = (pattern: string): boolean => !/^~|[*?[]/.test(pattern);
+
 /** Thrown when a pattern cannot be used; the caller names the rule. */
 export class PatternError extends Error {
   override readonly name = "PatternError";

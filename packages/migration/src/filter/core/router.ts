@@ -6,7 +6,7 @@
 import type { TableDefinition } from "@skein/mysql";
 import type { RouteRule } from "../../config/subtask-config.ts";
 import { dmErrors } from "../../errors.ts";
-import { compilePattern, safeRegExp } from "./name-pattern.ts";
+import { compilePattern, isPlainName, safeRegExp } from "./name-pattern.ts";
 import { memoizePair } from "./table-filter.ts";
 
 export interface Route {
@@ -86,7 +86,7 @@ export function createRouter(rules: readonly RouteRule[], options: { readonly ca
       const patterns = tableRulesOf(schema)
         .filter((rule) => (rule.targetSchema || schema) === target.schema && rule.targetTable === target.table)
         .flatMap((rule) => rule.table?.text ?? []);
-      const renamed = patterns.filter((text) => !/^~|[*?[]/.test(text));
+      const renamed = patterns.filter(isPlainName);
       const isRenamedAway = renamed.length > 0 && decide(schema, target.table).table !== target.table;
       return { names: [...new Set(isRenamedAway ? renamed : [...renamed, target.table])], isComplete: renamed.length === patterns.length };
     },

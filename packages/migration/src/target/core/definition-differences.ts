@@ -158,9 +158,9 @@ function constraintDifferences(source: TableDefinition, target: TableDefinition)
       ? `check ${check.name}, which is not enforced, is only in the source`
       : otherName("check", check, twins);
   });
-  const [own, other] = [source, target].map(({ foreignKeys }) => Map.groupBy(foreignKeys, keyLabel));
-  const doubled = [...(own ?? [])].flatMap(([label, { length }]) => {
-    const count = other?.get(label)?.length ?? length;
+  const there = Map.groupBy(target.foreignKeys, keyLabel);
+  const doubled = [...Map.groupBy(source.foreignKeys, keyLabel)].flatMap(([label, { length }]) => {
+    const count = there.get(label)?.length ?? length;
     return count === length ? [] : `${label}: the source has ${length} of these and the target ${count}`;
   });
   return [...keys, ...doubled, ...checks];
