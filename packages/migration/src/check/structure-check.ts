@@ -22,6 +22,7 @@ import {
   unevenShardProblems,
 } from "./core/structure.ts";
 import { cascadeRisks, jsonRisks, partitionRisks, valueRisks } from "./core/value-risks.ts";
+import { outsideUnionRisks } from "./outside-unions.ts";
 import { type RoutedSchema, readRoutedSchemas, schemaRisks } from "./schema-defaults.ts";
 import { overruledEntries, readTables, type Source, unmatchedEntries, variable } from "./source-facts.ts";
 import { switchedCheckRisks } from "./source-programs.ts";
@@ -72,6 +73,7 @@ export async function structureProblems(
     const cascadesDiffer = replicates && !hasCascades && hasOwnCascades;
     if (cascadesDiffer) links.push(...deleteLinks(definitions));
     if (replicates && !hasCascades) problems.push(...(await switchedCheckRisks(connection, definitions, signal)).map(warning));
+    if (replicates) problems.push(...(await outsideUnionRisks(source, signal)).map(warning));
     const selection = selectionOf(subtask);
     if (subtask.mode !== "dump") schemas.push(...(await readRoutedSchemas(connection, selection, subtask.metaSchema, signal)));
     const isMigrated = (schema: string, table: string) => selection.filter.tableAllowed(schema, table);

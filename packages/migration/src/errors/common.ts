@@ -155,6 +155,11 @@ export const commonErrors = {
       `the source's trigger or function ${program} sets foreign_key_checks, so the binlog may not tell which changes cascaded`,
     "Please take that setting out of it, or run `validation repair --all-rows` before you switch over.",
   ),
+  outsideUnion: check(
+    26139,
+    (union: string, part: string) => `the MERGE table ${union} is not migrated, so changes through it do not reach its part ${part}`,
+    "If the application writes through it, please add it and all its parts to the task.",
+  ),
   filterGap: check(
     26131,
     (table: string, gap: string) => `the filters may leave ${table} with other rows in the target than you intend: ${gap}`,
