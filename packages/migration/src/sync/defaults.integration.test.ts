@@ -1,7 +1,7 @@
 /** What rows get from a default, or in place of a NULL, between the families. */
 import { type DatabaseServer, startMariadb, startMysql } from "@skein/servers";
 import { afterAll, beforeAll, describe, expect, test } from "vitest";
-import { catchUp, check, prepare } from "./testing/history.ts";
+import { catchUp, check, doubtsOf, prepare, warningsOf } from "./testing/history.ts";
 import { expectEqual, world } from "./testing/running-unit.ts";
 
 const servers = new AsyncDisposableStack();
@@ -32,6 +32,21 @@ describe.each([
     expect(await expectEqual(...pair(), "d")).toBe(4);
     const digits = await Promise.all(pair().map((server) => server.sql("SELECT a + 0e0 a FROM d.t UNION ALL SELECT c + 0e0 FROM d.u")));
     expect(digits[1]).toEqual(digits[0]);
+  });
+
+  test.each([
+    ["UNIX_TIMESTAMP(d)", "1965-05-05", [36173], [36174]],
+    ["UNIX_TIMESTAMP(d)", "2020-05-05", [36173], []],
+    ["d + INTERVAL 1 MONTH", "2020-05-05 01:02:03.9", [36173], [36174]],
+    ["YEAR(d)", "1965-05-05", [], []],
+  ])("a new column with %s of %s gets the warnings %j, and %j once it is compared", async (expression, value, doubts, compared) => {
+    const history = {
+      copied: `CREATE TABLE t (d DATETIME(3)); INSERT t VALUES ('${value}')`,
+      logged: `SET sql_mode = '', time_zone = '+00:00'; ALTER TABLE t ADD n BIGINT DEFAULT (${expression})`,
+    };
+    const aboutRows = async (run: typeof doubtsOf) =>
+      (await run(await prepare(...pair(), history))).map(({ code }) => code).filter((code) => code > 36_000);
+    expect([await aboutRows(doubtsOf), await aboutRows(warningsOf)]).toEqual([doubts, compared]);
   });
 
   test.each([

@@ -15,10 +15,11 @@ import { dmErrors } from "../errors.ts";
 import { hasRows } from "../live/servers.ts";
 import { bytesOf } from "../target/core/meta-tables.ts";
 import { isCascading } from "./core/foreign-key-roles.ts";
-import { mayBeMisread } from "./core/unportable-defaults.ts";
+import { mayBeComputedDifferently, mayBeMisread } from "./core/unportable-defaults.ts";
 import type { PlaceName } from "./core/written-statement.ts";
 import type { DdlHandlerOptions } from "./ddl-options.ts";
 import type { LoggedDdl } from "./logged-ddl.ts";
+import { comparedKey } from "./row-guard.ts";
 import { commentVersion } from "./server-defaults.ts";
 import type { TimeZones } from "./time-zones.ts";
 
@@ -54,23 +55,44 @@ export async function warnOfLastingDoubts(
       reasons.push("it got a cascading foreign key during the copy, which read it and the parent table at different moments");
     const name = quoteTable(table.schema, table.name);
     for (const reason of reasons) definitions.warnOfRows(`${name} ${reason}`, () => dmErrors.rowsInDoubt([name, reason]));
+    await warnOfComputedDefaults(options, before, table, signal);
   }
+}
+
+function serversOf({ target, flavor, sourceVersion }: DdlHandlerOptions) {
+  const isOtherVersion = sourceVersion !== commentVersion(target.serverVersion);
+  return { source: flavor, sourceVersion, isOtherFamily: flavor !== target.flavor, isOtherVersion };
+}
+
+/** Most values come out the same, so the comparison that follows the statement may withdraw it. */
+async function warnOfComputedDefaults(
+  options: DdlHandlerOptions,
+  before: TableDefinition | null,
+  after: TableDefinition,
+  signal: AbortSignal,
+): Promise<void> {
+  const column = addedColumns(before, after).find((added) => mayBeComputedDifferently(added, after, serversOf(options)));
+  if (column === undefined) return;
+  const to = options.router.route(after.schema, after.name);
+  const name = quoteTable(to.schema, to.table);
+  if (!(await hasRows(options.target, bytesOf(name), signal))) return;
+  const reason = `the servers may compute the default of the new column ${quoteIdentifier(column.name)} differently`;
+  options.definitions.warnOfRows(comparedKey(name), () => dmErrors.rowsInDoubt([name, reason]));
 }
 
 /** For a rebuilt ALTER. The tracker's definitions do not show how a default was written. */
 export async function warnOfMisreadDefaults(
-  { router, target, flavor, sourceVersion, definitions }: DdlHandlerOptions,
+  options: DdlHandlerOptions,
   { changes }: AlterTable,
   place: PlaceName,
   { sql }: QueryEvent,
   signal: AbortSignal,
 ): Promise<void> {
+  const { router, target, definitions } = options;
   const to = router.route(place.schema, place.name);
   const name = quoteTable(place.schema, place.name);
-  const isOtherVersion = sourceVersion !== commentVersion(target.serverVersion);
-  const servers = { source: flavor, sourceVersion, isOtherFamily: flavor !== target.flavor, isOtherVersion };
   for (const change of changes) {
-    if (change.kind !== "addColumn" || !mayBeMisread(change.column, sql, servers)) continue;
+    if (change.kind !== "addColumn" || !mayBeMisread(change.column, sql, serversOf(options))) continue;
     if (!(await hasRows(target, bytesOf(quoteTable(to.schema, to.table)), signal))) return;
     const reason = `the servers may read the default of the new column ${quoteIdentifier(change.column.name)} differently`;
     definitions.warnOfRows(`${name} ${reason}`, () => dmErrors.rowsInDoubt([name, reason]));

@@ -1,5 +1,15 @@
 /** Defaults that the source and the target both accept, but read differently. */
-import { type AlterTable, type ColumnSpec, findColumn, type ServerFlavor, type TableDefinition, typeFacts } from "@skein/mysql";
+
+import {
+  type AlterTable,
+  type ColumnDefinition,
+  type ColumnSpec,
+  findColumn,
+  type ServerFlavor,
+  type TableDefinition,
+  typeFacts,
+} from "@skein/mysql";
+import { computed, dependsOnServer, mentions } from "../../check/core/dependencies.ts";
 
 /** A bare number is a member's name in MySQL 9.7 and its position elsewhere, so the member that the source chose is quoted. */
 export function withQuotedMembers(statement: AlterTable, after: TableDefinition): AlterTable {
@@ -50,4 +60,11 @@ export function mayBeMisread({ type, defaultSql = "" }: ColumnSpec, sql: string,
   const { decimals = 0 } = type;
   if (/^\((?:now|current_timestamp|localtime(?:stamp)?)(?:\(0?\))?\)$/i.test(defaultSql)) return source === "mariadb" && decimals > 0;
   return Number(/(?:now|time|timestamp)\((\d)\)/i.exec(defaultSql)?.[1] ?? 0) > decimals;
+}
+
+/** For a new column that is filled from the other columns of each row. Servers differ in the range of their Unix times. */
+export function mayBeComputedDifferently({ type, defaultSql = "" }: ColumnDefinition, table: TableDefinition, servers: Servers): boolean {
+  if (!table.columns.some(({ name }) => mentions(defaultSql, name))) return false;
+  if (/\b(?:unix_timestamp|from_unixtime)\s*\(/i.test(defaultSql)) return servers.isOtherFamily || servers.isOtherVersion;
+  return servers.isOtherFamily && dependsOnServer(computed(defaultSql, type), table);
 }
