@@ -32,7 +32,7 @@ export function columnForm(types: readonly ColumnType[]): ColumnForm {
   if (are("temporal")) return { ...printed, normalize: isSameType ? null : shortestTime, fromLog: String };
   // An empty member prints like the invalid value, or like the empty set.
   if (isSameType && types.every(({ members }) => members?.includes("")) && share(({ members }) => JSON.stringify(members)))
-    return { ...exactNumber, fromLog: null, isOrdered: false };
+    return { ...exactNumber, select: (sql) => `CAST(${sql} AS UNSIGNED)`, fromLog: null, isOrdered: false };
   if (are("json")) return printed;
   if (types.some(({ name }) => name === "json")) return { ...printed, normalize: canonicalJson };
   if (types.every((type) => charsetOf(type) === "binary")) return are("bytes", "fixedBytes") ? bytes : opaque;

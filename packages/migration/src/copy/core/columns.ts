@@ -101,7 +101,9 @@ export function copyColumns(
   return {
     select: written
       .map((column) =>
-        numbered.has(column) ? `${nameOf(column.name)} + 0` : selected(column, targets.get(column.name.toLowerCase()), isInAnyZone),
+        numbered.has(column)
+          ? `CAST(${nameOf(column.name)} AS UNSIGNED)`
+          : selected(column, targets.get(column.name.toLowerCase()), isInAnyZone),
       )
       .map((sql, at) => (encoded[at]?.kind === "json" ? `${jsonTypesSql(sql)}, ${sql}` : sql))
       .join(", "),

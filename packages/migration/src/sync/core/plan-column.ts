@@ -116,7 +116,8 @@ export function planColumn(
     if (value === null) return "NULL";
     if (asText !== null) return asText(String(value));
     if (isUnknown) refuseUnknown(label, value);
-    if (numberOf !== null && source.type.members?.includes("") === true) return numberOf(value);
+    // Servers compare a SET as a signed number.
+    if (numberOf !== null && source.type.members?.includes("") === true) return String(BigInt.asIntN(64, BigInt(numberOf(value))));
     if (typeof value === "string") return isNumber ? value : compareWith + quoteByteString(value);
     return String(isFloat32 ? Math.fround(Number(value)) : value);
   };
@@ -294,8 +295,11 @@ function imageOf(
       const select = `CAST(CONVERT(${sqlName} USING ${introducer.slice(1)}) AS BINARY)`;
       return { sql: `CONVERT(${sqlName} USING binary)`, literal: converted, select, selected: String, isLong };
     }
-    case "members":
-      return { sql: `${sqlName}+0`, literal: memberNumber(target), select: `${sqlName}+0`, selected: memberNumber(target) };
+    case "members": {
+      // In arithmetic a SET is signed, and in MySQL a double.
+      const number = `CAST(${sqlName} AS UNSIGNED)`;
+      return { sql: number, literal: memberNumber(target), select: number, selected: memberNumber(target) };
+    }
     case "vector":
     case "xml":
       return null;
