@@ -13,7 +13,7 @@ import { dmErrors } from "../errors.ts";
 import type { SourceShards } from "../shard/source-shards.ts";
 import type { CheckpointStore } from "../target/checkpoint-store.ts";
 import { textOf } from "../target/core/meta-tables.ts";
-import type { Target } from "../target/target.ts";
+import type { Target, TransactionOptions } from "../target/target.ts";
 import { duplicateIn, refusalIn } from "../target/target-errors.ts";
 import type { LogOrder } from "./core/log-order.ts";
 import { NetChanges } from "./core/net-changes.ts";
@@ -43,6 +43,8 @@ export interface ApplierOptions {
   readonly start: Position;
   /** Called whenever `applied` has moved. */
   readonly onApplied?: () => void;
+  /** Called with the plans for a table in which an update or delete found no row. */
+  readonly onMiss?: (plans: readonly TablePlan[]) => void;
   /** Makes durable what no checkpoint may pass without. */
   readonly beforeCheckpoint?: () => Promise<void>;
   /** Statements to include in the next checkpoint, which save table definitions. */
@@ -291,7 +293,7 @@ export class Applier {
   }
 
   async #applyLanes(batch: Batch, lanes: readonly Lane[]): Promise<void> {
-    const { guard, target, signal, world } = this.#options;
+    const { guard, signal, world } = this.#options;
     const [only] = lanes;
     // With one lane, the checkpoint commits with the rows, so they are applied exactly once (SPEC.md S6). This includes a batch that
     // completes a partly applied transaction.
@@ -304,9 +306,7 @@ export class Applier {
     let rows = 0;
     for (const lane of lanes) {
       const run =
-        lane.onceTables.length > 0
-          ? this.#applyOnce(lane, batch.place)
-          : target.transaction(lane.statements, { signal, repeat: () => lane.repeat() });
+        lane.onceTables.length > 0 ? this.#applyOnce(lane, batch.place) : this.#run(lane, [], { signal, repeat: () => lane.repeat() });
       run.catch(() => {}); // it is looked at below, with the others
       running.push(run);
       // Yields to the event loop after building the statements for this many rows.
@@ -320,9 +320,14 @@ export class Applier {
     if (failed !== undefined) throw failed.reason;
   }
 
+  async #run(lane: Lane, checkpoint: readonly string[], options: TransactionOptions): Promise<void> {
+    const { target, onMiss } = this.#options;
+    for (const plans of await runLane(target, lane, checkpoint, options)) onMiss?.(plans);
+  }
+
   /** The checkpoint lags behind this batch, so its tables record their own progress. */
   async #applyOnce(lane: Lane, { end, gtid, rowsEvent, changes }: BatchPlace): Promise<void> {
-    const { store, target, placeStatement, signal } = this.#options;
+    const { store, placeStatement, signal } = this.#options;
     const counts = new Map(changes);
     const placeOf = ({ schema, table }: SourceTable) => ({
       position: end,
@@ -334,16 +339,16 @@ export class Applier {
     if (table === undefined) return;
     const places = lane.onceTables.map((each) => placeStatement(each, placeOf(each)));
     const wasApplied = (connection: Connection) => store.isRecorded(connection, { ...table, ...placeOf(table) });
-    await runLane(target, lane, places, { signal, wasApplied });
+    await this.#run(lane, places, { signal, wasApplied });
   }
 
   async #applyWithCheckpoint(lane: Lane, boundary: Position): Promise<void> {
-    const { store, target, guard, extraStatements, signal, world } = this.#options;
+    const { store, guard, extraStatements, signal, world } = this.#options;
     await this.#options.beforeCheckpoint?.();
     const horizon = guard.pendingSafeUntil;
     const checkpoint = [...extraStatements(), store.globalStatement({ position: boundary, horizon })];
     const wasApplied = (connection: Connection) => store.isRecorded(connection, { position: boundary });
-    await runLane(target, lane, checkpoint, { signal, wasApplied });
+    await this.#run(lane, checkpoint, { signal, wasApplied });
     guard.recorded(horizon ?? boundary);
     this.#flushed = boundary;
     this.#flushedMs = world.clock.monotonicMs();

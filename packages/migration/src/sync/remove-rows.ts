@@ -18,11 +18,14 @@ import {
 } from "./core/counted-rows.ts";
 import type { CountedRow } from "./core/net-changes.ts";
 import { isMarked } from "./core/plan-column.ts";
+import type { FoundRows } from "./core/sought-rows.ts";
 import { StatementGroups } from "./core/statement-groups.ts";
 
 /** An open transaction of the target. */
 export interface RowSession {
   readonly hasDeleteReturning: boolean;
+  /** Counts what `execute` deletes. */
+  readonly found: FoundRows;
   query(sql: ByteString): Promise<ResultSet>;
   execute(statements: readonly ByteString[]): Promise<void>;
 }
@@ -119,15 +122,17 @@ async function removeAndVerify(session: RowSession, list: RemovalList, condition
   const { rows } = await session.query(
     `DELETE FROM ${plan.target} WHERE ${condition} LIMIT ${copiesIn(list)} RETURNING ${selectList(plan)}`,
   );
-  if (isWholeList(list, rows)) return true;
-  await session.execute(["ROLLBACK TO SAVEPOINT removal"]);
-  return false;
+  const isWhole = isWholeList(list, rows);
+  if (isWhole) session.found.add(plan.target, rows.length);
+  else await session.execute(["ROLLBACK TO SAVEPOINT removal"]);
+  return isWhole;
 }
 
 async function restore(session: RowSession, { plan, rows, limits }: RemovalList): Promise<void> {
   let inserts = new StatementGroups(limits);
   let bytes = 0;
   for (const { row, count } of rows) {
+    session.found.add(plan.target, -count);
     const rowBytes = plan.image(row).length;
     for (let left = count; left > 0; left--) {
       inserts.add("insert", plan, row);

@@ -40,6 +40,10 @@ export class RowWarnings {
     if (known?.message !== error.message) this.#log.warn("rows may differ in the target", { error });
   }
 
+  has(key: string): boolean {
+    return this.#unsaved.has(key) ? this.#unsaved.get(key) !== null : this.#stored.has(key);
+  }
+
   withdraw(key: string): void {
     if (this.#stored.has(key) || this.#unsaved.has(key)) this.#unsaved.set(key, null);
   }

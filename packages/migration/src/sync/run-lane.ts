@@ -1,14 +1,29 @@
 /** A lane and its checkpoint as one transaction of the target. */
+
 import { type ByteString, type Connection, MysqlServerError, type ResultSet } from "@skein/mysql";
 import type { Target, TransactionOptions } from "../target/target.ts";
 import { StatementFailure } from "../target/target-errors.ts";
 import type { Lane } from "./core/plan-batch.ts";
+import { FoundRows } from "./core/sought-rows.ts";
+import type { TablePlan } from "./core/table-plan.ts";
 import { type RowSession, removeRows } from "./remove-rows.ts";
 
-export async function runLane(target: Target, lane: Lane, checkpoint: readonly ByteString[], options: TransactionOptions): Promise<void> {
+/** Returns the lane's misses. */
+export async function runLane(
+  target: Target,
+  lane: Lane,
+  checkpoint: readonly ByteString[],
+  options: TransactionOptions,
+): Promise<TablePlan[][]> {
+  let misses: TablePlan[][] = [];
   if (lane.removals.length === 0) {
-    await target.transaction([...lane.statements, ...checkpoint], options);
-    return;
+    const onResults: TransactionOptions["onResults"] = (results) => {
+      const found = new FoundRows();
+      found.addResults(lane.statements, results);
+      misses = lane.misses(found);
+    };
+    await target.transaction([...lane.statements, ...checkpoint], { ...options, onResults });
+    return misses;
   }
   await target.transactionWith(async (connection) => {
     const session = new OverlappingSession(connection, options.signal, () => lane.parts.map(({ statements }) => statements));
@@ -17,7 +32,9 @@ export async function runLane(target: Target, lane: Lane, checkpoint: readonly B
       await session.execute(part === lane.parts.at(-1) ? [...part.statements, ...checkpoint] : part.statements);
     }
     await session.running;
+    misses = lane.misses(session.found);
   }, options);
+  return misses;
 }
 
 /** Builds statements while the target works: `execute` returns once its own are sent, and `query` calls `buildAhead` as it waits. */
@@ -26,6 +43,7 @@ class OverlappingSession implements RowSession {
   readonly #signal: AbortSignal | undefined;
   readonly #buildAhead: () => unknown;
   readonly hasDeleteReturning: boolean;
+  readonly found = new FoundRows();
   running: Promise<unknown> = Promise.resolve();
 
   constructor(connection: Connection, signal: AbortSignal | undefined, buildAhead: () => unknown) {
@@ -44,7 +62,9 @@ class OverlappingSession implements RowSession {
 
   async execute(statements: readonly ByteString[]): Promise<void> {
     await this.running;
-    this.running = this.#connection.executeAll(statements, this.#signal).catch(failIn(statements));
+    this.running = this.#connection
+      .executeAll(statements, this.#signal)
+      .then((results) => this.found.addResults(statements, results), failIn(statements));
     this.running.catch(() => {}); // awaited by the next call
   }
 }

@@ -45,6 +45,7 @@ import { followStream } from "./follow-stream.ts";
 import { LogHistory } from "./log-history.ts";
 import { LogReader } from "./log-reader.ts";
 import { LogWatch } from "./log-watch.ts";
+import { missReporter } from "./missed-rows.ts";
 import { loadOnline, saveOnline } from "./online-store.ts";
 import { PendingAlters } from "./pending-alters.ts";
 import { Progress } from "./progress.ts";
@@ -337,6 +338,7 @@ class Syncer implements SyncUnit {
       ...(await applierSettings(syncer, target, signal)),
       start,
       onApplied: () => this.#definitions.noteApplied(),
+      ...(altered !== null && { onMiss: missReporter({ config, warnings, altered }) }),
       beforeCheckpoint: () => warnings.saveNew(target, signal),
       extraStatements: () => tables.takeUnsaved().map((table) => structures.keepStatement(table, applier.applied)),
       placeStatement: ({ schema, table }, place) => structures.placeStatement(schema, table, place, tracker.table(schema, table)),

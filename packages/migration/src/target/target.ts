@@ -60,6 +60,8 @@ export interface TransactionOptions {
   readonly wasApplied?: (connection: Connection) => Promise<boolean>;
   /** Statements that may run again after an unknown outcome (the safe mode form). */
   readonly repeat?: () => readonly string[];
+  /** For `transaction`: gets the answers to the statements before the commit, whose own may be lost. Not called for those of `repeat`. */
+  readonly onResults?: (results: readonly ExecuteResult[]) => void;
   /** For `transaction`: runs after the statements, and rolls them back by throwing. */
   readonly beforeCommit?: () => Promise<void>;
 }
@@ -311,6 +313,7 @@ class FencedTarget implements Target {
         if (result.status === "rejected") throw new StatementFailure(all[at] as string, result.reason);
         return result.value;
       });
+      if (current === statements) options.onResults?.(results);
       if (options.beforeCommit !== undefined) await options.beforeCommit();
       await this.#commit(connection, signal);
       return results.slice(0, -1);

@@ -6,14 +6,16 @@
  *
  * In every lane rows are removed before rows are put.
  */
+
 import type { ByteString, Row } from "@skein/mysql";
 import { advanceCounter } from "./advance-counter.ts";
-import { countedInserts, type RemovalList, removalLists } from "./counted-rows.ts";
+import { copiesIn, countedInserts, type RemovalList, removalLists } from "./counted-rows.ts";
 import type { CountedChanges, Entry, NetChanges, SerialChange } from "./net-changes.ts";
 import { isUpserted } from "./own-columns.ts";
 import { hasAll } from "./partial-rows.ts";
 import type { PlanColumn } from "./plan-column.ts";
 import { serialStatements } from "./serial-statements.ts";
+import { type FoundRows, SoughtRows } from "./sought-rows.ts";
 import { StatementGroups, type StatementLimits } from "./statement-groups.ts";
 import { keyOf } from "./table-key.ts";
 import type { TablePlan } from "./table-plan.ts";
@@ -34,6 +36,8 @@ export interface Lane {
   readonly parts: readonly Pick<Lane, "statements" | "removals">[];
   /** Builds the safe-mode form of the statements, which can be replayed after a partial run. */
   repeat(): readonly ByteString[];
+  /** After `removals` and `statements` have run: see `SoughtRows`. */
+  misses(found: FoundRows): TablePlan[][];
   /** Source tables whose changes in this lane are right only when they run once; without any the lane may be repeated. */
   readonly onceTables: readonly SourceTable[];
   readonly rowCount: number;
@@ -121,6 +125,7 @@ class PlannedLane implements Lane {
   readonly rowCount: number;
   readonly removals: readonly RemovalList[];
   readonly parts: readonly PlannedLane[];
+  readonly #sought = new SoughtRows();
   #usual: readonly ByteString[] | null = null;
 
   constructor(work: LaneWork, limits: BatchLimits) {
@@ -129,11 +134,13 @@ class PlannedLane implements Lane {
     this.onceTables = sourceTables(work);
     this.parts = mixesEngines(work) ? [false, true].map((kind) => new PlannedLane(partOf(work, kind), limits)) : [this];
     this.removals = this.parts.length > 1 ? this.parts.flatMap(({ removals }) => removals) : removalLists(work.counted, limits);
+    for (const list of this.removals) if (work.counted.get(list.plan)?.isSafe === false) this.#sought.add(list.plan, copiesIn(list));
     this.rowCount = work.items.length + work.serial.length + [...work.counted.values()].reduce((sum, { rows }) => sum + rows.size, 0);
   }
 
   get statements(): readonly ByteString[] {
-    this.#usual ??= this.parts.flatMap((part) => laneStatements(part.#work, this.#limits, "usual"));
+    this.#usual ??=
+      this.parts.length > 1 ? this.parts.flatMap(({ statements }) => statements) : laneStatements(this.#work, this.#limits, this.#sought);
     return this.#usual;
   }
   get stricterTables(): readonly ByteString[] {
@@ -141,7 +148,11 @@ class PlannedLane implements Lane {
   }
 
   repeat(): readonly ByteString[] {
-    return this.parts.flatMap((part) => laneStatements(part.#work, this.#limits, "repeat"));
+    return this.parts.flatMap((part) => laneStatements(part.#work, this.#limits, null));
+  }
+
+  misses(found: FoundRows): TablePlan[][] {
+    return this.parts.flatMap((part) => part.#sought.misses(found));
   }
 }
 
@@ -267,8 +278,9 @@ function movesUniqueValue(entry: Entry): boolean {
   return entry.plan.uniques.some((_, number) => !isSameKey(entry, number));
 }
 
-function laneStatements({ items, serial, counted, passing }: LaneWork, limits: BatchLimits, form: "usual" | "repeat"): ByteString[] {
-  const isRepeat = form === "repeat";
+/** `sought` is null for a repeat. */
+function laneStatements({ items, serial, counted, passing }: LaneWork, limits: BatchLimits, sought: SoughtRows | null): ByteString[] {
+  const isRepeat = sought === null;
   const removals = new StatementGroups(limits);
   const puts = new StatementGroups(limits);
   const updates = new Updates();
@@ -278,6 +290,7 @@ function laneStatements({ items, serial, counted, passing }: LaneWork, limits: B
     const safe = isSafe || isRepeat;
     if (after === null) {
       removals.add("delete", entry.plan, entry.image);
+      if (!safe) sought.add(entry.plan, 1);
     } else if (isPatch) patches.push({ plan: after.plan, before: entry.image, after: after.row, isSafe });
     else if (after.plan.plainInserts) {
       if (safe && after.plan.key !== null) removals.add("delete", after.plan, after.row);
@@ -293,11 +306,14 @@ function laneStatements({ items, serial, counted, passing }: LaneWork, limits: B
     else if (before === null) puts.add("insert", after.plan, after.row);
     else if (before.plan !== after.plan || movesUniqueValue(entry)) {
       removals.add("delete", before.plan, before.row);
+      sought.add(before.plan, 1);
       puts.add("insert", after.plan, after.row);
     } else updates.add(after.plan, before.row, after.row);
   }
   updates.addTo(puts);
-  const rest = [...removals.statements(), ...puts.statements(), ...serialStatements([...patches, ...serial], limits, isRepeat)];
+  const ordered = [...patches, ...serial];
+  for (const { plan, before, isSafe } of ordered) if (before !== null && !isSafe) sought?.add(plan, 1);
+  const rest = [...removals.statements(), ...puts.statements(), ...serialStatements(ordered, limits, isRepeat)];
   const seen = passing.flatMap(({ plan, image }) => advanceCounter(plan, image, limits));
   return [...countedInserts(counted, limits), ...rest, ...seen];
 }

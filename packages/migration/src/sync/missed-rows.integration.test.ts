@@ -1,0 +1,66 @@
+/** Updates and deletes find their rows in the target, or the task says that they did not. */
+import { type DatabaseServer, startMariadb, startMysql } from "@skein/servers";
+import { afterAll, beforeAll, describe, expect, test } from "vitest";
+import { prepare, warningsOf } from "./testing/history.ts";
+import { expectEqual, world } from "./testing/running-unit.ts";
+
+const servers = new AsyncDisposableStack();
+let mariadb: DatabaseServer;
+let mysql: DatabaseServer;
+beforeAll(async () => {
+  const own = (server: DatabaseServer) => servers.use(server);
+  [mariadb, mysql] = await Promise.all([startMariadb(world).then(own), startMysql(world).then(own)]);
+});
+afterAll(() => servers.disposeAsync());
+
+describe.each([
+  ["to MySQL", () => [mariadb, mysql] as const],
+  ["to MariaDB", () => [mysql, mariadb] as const],
+])("%s", (_name, pair) => {
+  /** Row 22,000 is in no first sample, and without a key the table is too large to be compared at all. */
+  const large = (columns: string) => `CREATE TABLE t (${columns});
+    INSERT t (id, v) WITH RECURSIVE n (i) AS (SELECT 0 UNION SELECT i + 1 FROM n WHERE i < 159) SELECT a.i * 160 + b.i, 0 FROM n a, n b`;
+  const codesAfter = async (columns: string, damage: string, logged: string) => {
+    const config = await prepare(...pair(), { copied: large(columns), logged });
+    await pair()[1].sql(damage);
+    return (await warningsOf(config)).map(({ code }) => code);
+  };
+
+  test.each([
+    "UPDATE t SET v = 1 WHERE id = 22000",
+    "DELETE FROM t WHERE id = 22000",
+    "UPDATE t SET v = 1 WHERE id BETWEEN 22000 AND 22100",
+  ])("without a key, %s warns only if it misses a row", async (logged) => {
+    expect(await codesAfter("id INT, v INT", "DO 0", logged)).toEqual([]);
+    expect(await codesAfter("id INT, v INT", "UPDATE d.t SET v = 9 WHERE id = 22000", logged)).toEqual([36173]);
+  });
+
+  test.each([
+    ["22000, 22001", "DELETE FROM t WHERE id = 22000", [36174]],
+    ["22000", "SET binlog_row_image = MINIMAL; UPDATE t SET v = 1 WHERE id = 22000", [36174]],
+    ["22000", "DELETE FROM t WHERE id = 22000", []],
+  ])("with a key and without rows %s, %s has the whole table compared", async (ids, logged, codes) => {
+    expect(await codesAfter("id INT PRIMARY KEY, v INT, w INT", `DELETE FROM d.t WHERE id IN (${ids})`, logged)).toEqual(codes);
+  });
+
+  test("a row that a filter has left out is not missed", async () => {
+    const logged = "INSERT t VALUES (1); CREATE TABLE pause (a INT); DELETE FROM t";
+    const config = await prepare(...pair(), { copied: "CREATE TABLE t (a INT)", logged });
+    const filters = [{ schemaPattern: "d", tablePattern: "t", events: ["insert"], sqlPatterns: [], action: "Ignore" as const }];
+    expect((await warningsOf({ ...config, filters })).map(({ code }) => code)).not.toContain(36173);
+  });
+
+  const members = Array.from({ length: 63 }, (_, at) => `'m${at}'`).join();
+  test.each([
+    ["a SET", `(s SET('a', ${members}), v INT)`],
+    ["a SET with an empty member", `(s SET('', ${members}), v INT)`],
+    ["a key of such a SET", `(s SET('', ${members}), v INT, PRIMARY KEY (s, v))`],
+    ["a BIT", "(s BIT(64), v INT, KEY (s))"],
+  ])("rows are found by the 64th bit of %s", async (_type, definition) => {
+    const copied = `CREATE TABLE t ${definition}; INSERT t VALUES (~0, 1), (1 << 63, 2), ((1 << 63) + 2, 3), (2, 4), (~2, 5), (~0, 6)`;
+    const changes = ["UPDATE t SET v = v + 10", "DELETE FROM t WHERE v = 11", "UPDATE t SET v = 0 WHERE v = 13"];
+    const logged = changes.map((change, at) => `${change}; CREATE TABLE pause${at} (a INT);`).join("");
+    expect(await warningsOf(await prepare(...pair(), { copied, logged }))).toEqual([]);
+    expect(await expectEqual(...pair(), "d")).toBe(5);
+  });
+});
