@@ -1,25 +1,15 @@
 /**
- * Replicates DDL, after all earlier changes are applied. Within a family a statement runs verbatim, with routed names and the logged
- * session settings. It is rewritten (`rebuilt-ddl.ts`) only for another dialect, a filter, an online schema change or an operator's
- * instruction.
+ * Replicates DDL, after all earlier changes are applied. Within a family a statement runs verbatim (`written-ddl.ts`). It is rewritten
+ * (`rebuilt-ddl.ts`) only for another dialect, a filter, an online schema change or an operator's instruction.
  */
 
-import {
-  type DdlStatement,
-  type Position,
-  type QueryEvent,
-  quoteTable,
-  type StatementOutline,
-  schemaOfName,
-  type TableDefinition,
-} from "@skein/mysql";
+import { type DdlStatement, type Position, type QueryEvent, quoteTable, type StatementOutline, schemaOfName } from "@skein/mysql";
 import { dmErrors } from "../errors.ts";
 import { isSystemSchema } from "../filter/core/table-filter.ts";
 import { ShardDdl } from "../shard/shard-ddl.ts";
 import type { SourceShards } from "../shard/source-shards.ts";
-import { bytesOf, textLiteral, textOf } from "../target/core/meta-tables.ts";
-import { nullWhenClosed, refusalIn } from "../target/target-errors.ts";
-import { type SessionDefaults, sessionFacts, writtenSession } from "./core/ddl-session.ts";
+import { nullWhenClosed } from "../target/target-errors.ts";
+import type { SessionDefaults } from "./core/ddl-session.ts";
 import { type DdlWay, ddlWay } from "./core/ddl-way.ts";
 import { isIgnored, judgeSequences } from "./core/judge-statement.ts";
 import type { EventPlace } from "./core/log-order.ts";
@@ -28,10 +18,10 @@ import { encodingDifference, modeDifference } from "./core/session-differences.t
 import { type DottedName, dottedNames, treatmentOf } from "./core/statement-treatment.ts";
 import { keyOf } from "./core/table-key.ts";
 import { dependsOnVersion } from "./core/version-differences.ts";
-import { concernedNames, type PlaceName, writtenStatement } from "./core/written-statement.ts";
-import { type DdlHandlerOptions, type DdlOutcome, merge, nothingDone } from "./ddl-options.ts";
-import { DdlSteps, wasThereErrors } from "./ddl-steps.ts";
-import { watchDroppedRows } from "./dropped-rows.ts";
+import { concernedNames, type PlaceName } from "./core/written-statement.ts";
+import { type DdlHandlerOptions, type DdlOutcome, merge, nothingDone, sqlCharactersMax } from "./ddl-options.ts";
+import { DdlSteps } from "./ddl-steps.ts";
+import { dropSchemaPartly } from "./dropped-schema.ts";
 import { warnOfFilteredRows } from "./filtered-rows.ts";
 import { correctGeneratedCreate } from "./generated-create.ts";
 import { warnOfLastingDoubts } from "./lasting-doubts.ts";
@@ -40,17 +30,14 @@ import { LoggedDdl, parseOwn } from "./logged-ddl.ts";
 import { noteAlteredTables } from "./note-altered.ts";
 import { hasOtherNames, ReadBack } from "./read-back.ts";
 import { RebuiltDdl } from "./rebuilt-ddl.ts";
-import { differInTimestamps, refuseDifferentValues, refuseOwnValues, refuseShiftedTimes } from "./refused-alters.ts";
+import { refuseOwnValues, refuseRewrite } from "./refused-alters.ts";
 import { isConditional, refuseConditionalChange, refuseDropOfTwin } from "./refused-drops.ts";
-import { checkNumbers, numbersRows } from "./row-numbers.ts";
-import { withRoomInRows } from "./row-room.ts";
 import { SchemaCharsets } from "./schema-charsets.ts";
-import { commentVersion, readSessionDefaults, supportedEngine } from "./server-defaults.ts";
+import { commentVersion, readSessionDefaults } from "./server-defaults.ts";
 import {
   refuseOtherExtracts,
   refuseSharedAlter,
   refuseSharedRemoval,
-  refuseSharedSchema,
   removalOf,
   warnOfLeftovers,
   warnOfPresentColumns,
@@ -60,9 +47,7 @@ import { realRenames } from "./temporary-renames.ts";
 import { TimeZones } from "./time-zones.ts";
 import { isSignedRetreat, ToolRuns } from "./tool-runs.ts";
 import { isDroppedForSwap } from "./tool-steps.ts";
-import { isCompressedByDefault, sessionEngine } from "./unlogged-options.ts";
-
-const sqlCharactersMax = 500;
+import { runAsWritten, type WrittenDdlOptions } from "./written-ddl.ts";
 
 export class DdlHandler {
   readonly #options: DdlHandlerOptions;
@@ -71,6 +56,7 @@ export class DdlHandler {
   readonly #charsets: SchemaCharsets;
   readonly #rebuilt: RebuiltDdl;
   readonly #readBack: ReadBack;
+  readonly #written: WrittenDdlOptions;
   #isReady = false;
   #sessionDefaults: SessionDefaults | null = null;
 
@@ -86,13 +72,15 @@ export class DdlHandler {
     this.#zones = new TimeZones(options);
     this.#charsets = new SchemaCharsets(options);
     this.#readBack = new ReadBack(options);
-    this.#rebuilt = new RebuiltDdl({
+    const shared = {
       ...options,
       steps: this.#steps,
       zones: this.#zones,
       charsets: this.#charsets,
-      defaults: (signal) => this.#defaults(signal),
-    });
+      defaults: (signal: AbortSignal) => this.#defaults(signal),
+    };
+    this.#rebuilt = new RebuiltDdl(shared);
+    this.#written = { ...shared, readBack: this.#readBack, rebuilt: this.#rebuilt };
   }
 
   async handle(given: QueryEvent, place: EventPlace, signal: AbortSignal): Promise<DdlOutcome> {
@@ -261,7 +249,7 @@ export class DdlHandler {
     await refuseDropOfTwin(this.#options, logged, existing(outline, event.schema), signal);
     if (database !== null) {
       const isDropped = outline.what === "drop database" || outline.orReplace;
-      const partly = isDropped && logged.isLetPass() ? await this.#dropPartly(database, event, signal) : null;
+      const partly = isDropped && logged.isLetPass() ? await dropSchemaPartly(this.#options, this.#rebuilt, database, event, signal) : null;
       if (partly !== null) return partly;
     }
     const isDue = ({ schema, name }: PlaceName) => tables.isWanted(schema, name) && !tables.isCopied(schema, name, event.end);
@@ -329,7 +317,7 @@ export class DdlHandler {
           return await this.#rebuilt.run(logged.statements(), event, signal);
         // Track only the tables that exist before the statement.
         if (!/^create (?:table|sequence)/.test(outline.what)) await this.#trackExisting(outline, event, signal);
-        return await this.#asWritten(outline, names, logged, signal);
+        return await runAsWritten(this.#written, outline, names, logged, signal);
       default:
         return way satisfies never;
     }
@@ -338,16 +326,6 @@ export class DdlHandler {
   async #trackExisting(outline: StatementOutline, event: QueryEvent, signal: AbortSignal): Promise<void> {
     for (const place of existing(outline, event.schema))
       await this.#readBack.track(place, nameAfter(place, renamesOf(outline, event.schema)), signal);
-  }
-
-  /** The table after LIKE, if it is migrated. Where the target's differs from the source's, so does the new one. */
-  async #trackPattern(outline: StatementOutline, event: QueryEvent, signal: AbortSignal): Promise<PlaceName[]> {
-    const { tables, tracker } = this.#options;
-    const like = outline.names.find(({ role }) => role === "like");
-    const pattern = like && { schema: schemaOfName(like, outline, event.schema), name: like.name };
-    if (pattern === undefined || !tables.isWanted(pattern.schema, pattern.name)) return [];
-    await this.#readBack.track(pattern, null, signal);
-    return tracker.table(pattern.schema, pattern.name) === undefined ? [] : [pattern];
   }
 
   /** MySQL logs CREATE TABLE IF NOT EXISTS even if a table or view has the name: its columns then say nothing about the rows that follow. */
@@ -373,45 +351,6 @@ export class DdlHandler {
     return true;
   }
 
-  /**
-   * A dropped schema keeps the tables that were copied after the statement, and those that a filter keeps from DROP TABLE. Null if it
-   * can go as a whole.
-   */
-  async #dropPartly(schema: string, event: QueryEvent, signal: AbortSignal): Promise<DdlOutcome | null> {
-    const { router, tables, target, eventFilter } = this.#options;
-    const isDuringCopy = tables.isCopied(schema, "", event.end);
-    if (!isDuringCopy || router.routeSchema(schema) === target.metaSchema) await refuseSharedSchema(this.#options, schema, event, signal);
-    const { rows } = await target.query(
-      `SELECT TABLE_NAME FROM information_schema.TABLES WHERE TABLE_SCHEMA = ${textLiteral(router.routeSchema(schema))}`,
-      signal,
-    );
-    const eventTypes = ["drop database", "drop table"];
-    const isDropped = (name: string) => {
-      if (tables.isCopied(schema, name, event.end)) return false;
-      const table = quoteTable(schema, name);
-      const { decision, eventType } = eventFilter.decideStatement({ schema, table: name, eventTypes, sql: `DROP TABLE ${table}` });
-      if (decision === "error") throw dmErrors.eventFilter([eventType, table]);
-      return decision === "do";
-    };
-    // Filters know tables by their names in the source.
-    const dropped = rows.flatMap(([name]) => {
-      const there = { schema: router.routeSchema(schema), table: textOf(name ?? "") };
-      const { names, isComplete } = router.sourcesOf(schema, there);
-      if (!names.every(isDropped)) return [];
-      if (isComplete || !eventFilter.dependsOnTable(schema, eventTypes)) return [names];
-      const problem = `a filter may protect some of the tables that are routed to ${quoteTable(there.schema, there.table)}`;
-      throw dmErrors.ddlJob(
-        [event.sql.slice(0, sqlCharactersMax)],
-        new Error(`${problem}; drop the tables that you do not need there by hand, and use \`binlog skip\``),
-      );
-    });
-    if (!isDuringCopy && (dropped.length === rows.length || eventFilter.isEmpty)) return null;
-    const gone = dropped.flat().map((name) => ({ schema, name }));
-    await refuseSharedRemoval(this.#options, "drop", gone, event, signal);
-    const drop: DdlStatement = { kind: "dropTables", tables: gone, ifExists: true };
-    return gone.length === 0 ? nothingDone : await this.#rebuilt.run([drop], { ...event, foreignKeyChecks: false }, signal);
-  }
-
   #way(outline: StatementOutline, names: readonly PlaceName[], logged: LoggedDdl): DdlWay {
     const { tables, online, flavor, target, sourceVersion } = this.#options;
     const { event, sqlMode } = logged;
@@ -428,123 +367,6 @@ export class DdlHandler {
       hasFilter: !logged.isLetPass(),
     });
   }
-
-  async #asWritten(outline: StatementOutline, names: readonly PlaceName[], logged: LoggedDdl, signal: AbortSignal): Promise<DdlOutcome> {
-    const { router, target, tables, log, flavor, collationNames } = this.#options;
-    const { event, sqlMode } = logged;
-    const sql = event.sql.slice(0, sqlCharactersMax);
-    const route = (schema: string, name: string): PlaceName => {
-      const to = router.route(schema, name);
-      return { schema: to.schema, name: to.table };
-    };
-    const [subject] = outline.names;
-    const schemaOf = subject?.schema ?? event.schema;
-    for (const { schema, name } of names) await this.#charsets.createRouted(schema, route(schema, name).schema, signal);
-    if (outline.what === "alter database") await this.#charsets.createRouted(schemaOf, router.routeSchema(schemaOf), signal);
-    const saysNone = outline.what === "create table" && outline.optionsStart !== null && !outline.saysCharset;
-    const charset = saysNone ? await this.#charsets.difference(schemaOf, route(schemaOf, subject?.name ?? "").schema, signal) : null;
-    const written = writtenStatement(
-      event.sql,
-      outline,
-      event.schema,
-      { table: route, schema: (schema) => router.routeSchema(schema) },
-      charset,
-    );
-    await this.#options.beforeExecute();
-    if (!written.isAsLogged) refuseRewrite(sql, encodingDifference(event, { flavor, sqlMode }));
-    await refuseOwnValues(this.#options, outline, names[0], signal);
-    const before = await this.#readBack.before([...names, ...(await this.#trackPattern(outline, event, signal))], signal);
-    const tracked = [...before.values()][0]?.tracked;
-    if (outline.what === "alter table" && mayConvertTimes(event, tracked)) {
-      const [alter] = logged.statements();
-      await refuseShiftedTimes({ router, target, zones: this.#zones }, alter, tracked, event, signal);
-    }
-    const [place] = names;
-    if (outline.what === "alter table" && differInTimestamps(this.#options) && /\bTIMESTAMP\b/i.test(event.sql)) {
-      const [alter] = logged.statements();
-      if (alter?.kind === "alterTable" && place !== undefined)
-        await refuseDifferentValues(this.#options, alter, place, tracked, event, signal);
-    }
-    const checkSurvivors = await watchDroppedRows(this.#options, event.sql, tracked, signal);
-    const exchanged = outline.names.find(({ role }) => role === "exchanged");
-    const isCreate = /^create (?:table|sequence)$/.test(outline.what) && place !== undefined;
-    const sourceEngine = isCreate ? await sessionEngine(this.#options, place, event.sql, signal) : null;
-    const engine = sourceEngine === null ? null : await supportedEngine(target, sourceEngine, signal);
-    const parents = outline.names.flatMap(({ role, schema = event.schema, name }) => (role === "referenced" ? [{ schema, name }] : []));
-    const session = writtenSession(event, {
-      defaults: { ...(await this.#defaults(signal)), ...(engine === null ? {} : { engine }) },
-      flavor,
-      targetVersion: commentVersion(target.serverVersion),
-      timezone: await this.#zones.of(event, signal),
-      collationNames,
-      isAsLogged: written.isAsLogged,
-      lacksKeyRows:
-        parents.some(({ schema, name }) => !tables.isWanted(schema, name)) ||
-        (parents.length > 0 && [...names, ...parents].some(({ schema, name }) => tables.mayBeCopied(schema, name, event.end))),
-    });
-    if (isCreate && (await isCompressedByDefault(this.#options, place, event.sql, signal))) session.push("innodb_compression_default = 1");
-    const outcome = await this.#steps.run(
-      {
-        tables: names.map(({ schema, name }) => route(schema, name)),
-        ...(exchanged === undefined ? {} : { exchanged: route(exchanged.schema ?? event.schema, exchanged.name) }),
-        isRepeatable: names.length === 0 || /^(?:drop|truncate) table$|^drop sequence$/.test(outline.what),
-        execute: async (hasRun) => {
-          const bytes = written.isAsLogged ? Buffer.from(event.sqlBytes).toString("latin1") : bytesOf(written.text);
-          const run = () =>
-            target.ddl(bytes, { signal, schema: written.schema, assignments: session, isVerbatim: true, hasRun, expects: wasThereErrors });
-          try {
-            if (outline.what !== "alter table" || place === undefined) return await run();
-            return await withRoomInRows(target, route(place.schema, place.name), run, signal);
-          } catch (error) {
-            // A statement logged with an error was partly applied in the source. The same error here means the same result.
-            if (refusalIn(error)?.errno === event.errorCode) return true;
-            throw error;
-          }
-        },
-      },
-      signal,
-    );
-    tables.forget();
-    if (outcome === "wasThere" && !outline.what.startsWith("drop ")) {
-      // The table is shared with other sources or was created in advance, so apply the missing parts one by one.
-      log.info("the target already has part of the change", { sql });
-      const parts = await this.#rebuilt.run(logged.statements(), event, signal);
-      const missing = await this.#readBack.missingColumns(names, signal);
-      if (missing.length === 0) return parts;
-      throw dmErrors.ddlJob(
-        [sql],
-        new Error(`the target already had part of the change, but lacks ${missing.join(", ")}; add them there, and use \`binlog skip\``),
-      );
-    }
-    await checkSurvivors?.();
-    const numbering = numbersRows(outline, tracked, null);
-    if (place !== undefined && numbering !== null) {
-      const to = route(place.schema, place.name);
-      const definition = await tables.targetDefinition(to.schema, to.name, signal);
-      if (definition !== null) await checkNumbers(this.#options, { source: place, before: tracked, target: definition }, numbering, signal);
-    }
-    const keepsDefaults = outline.ifExists || (outline.what === "alter database" && !/\b(?:CHAR(?:SET|ACTER)?|COLLATE)\b/i.test(event.sql));
-    if (names.length === 0) await this.#charsets.note(schemaOf, keepsDefaults ? null : router.routeSchema(schemaOf), signal);
-    const changes = await this.#readBack.after(
-      names,
-      before,
-      { statements: () => logged.statements(), session: sessionFacts(event, collationNames) },
-      signal,
-    );
-    log.info("DDL is applied", { sql, outcome });
-    return { ...nothingDone, changes, executed: 1 };
-  }
-}
-
-/** Spares other statements the parser, which knows less than the server. */
-function mayConvertTimes({ sql, timeZone }: QueryEvent, table: TableDefinition | undefined): boolean {
-  if (timeZone === null || !/\b(?:MODIFY|CHANGE)\b/i.test(sql)) return false;
-  return /\bTIMESTAMP\b/i.test(sql) || table?.columns.some(({ type }) => type.name === "timestamp") === true;
-}
-
-function refuseRewrite(sql: string, problem: string | null): void {
-  if (problem === null) return;
-  throw dmErrors.ddlJob([sql], new Error(`${problem}; use \`binlog replace\` with a statement that has the same effect there`));
 }
 
 /** The tables that exist before the statement. In a chain of renames, some are only created by earlier renames. */

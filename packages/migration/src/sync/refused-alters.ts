@@ -112,3 +112,8 @@ export function refuseKeyPartitions({ changes }: AlterTable, table: TableDefinit
     ),
   );
 }
+
+export function refuseRewrite(sql: string, problem: string | null): void {
+  if (problem === null) return;
+  throw dmErrors.ddlJob([sql], new Error(`${problem}; use \`binlog replace\` with a statement that has the same effect there`));
+}

@@ -1,0 +1,52 @@
+/** DROP DATABASE, where some of its tables have to stay in the target. */
+import { type DdlStatement, type QueryEvent, quoteTable } from "@skein/mysql";
+import { dmErrors } from "../errors.ts";
+import { textLiteral, textOf } from "../target/core/meta-tables.ts";
+import { type DdlHandlerOptions, type DdlOutcome, nothingDone, sqlCharactersMax } from "./ddl-options.ts";
+import { RebuiltDdl } from "./rebuilt-ddl.ts";
+import { refuseSharedRemoval, refuseSharedSchema } from "./shared-tables.ts";
+
+/**
+ * A dropped schema keeps the tables that were copied after the statement, and those that a filter keeps from DROP TABLE. Null if it
+ * can go as a whole.
+ */
+export async function dropSchemaPartly(
+  options: DdlHandlerOptions,
+  rebuilt: RebuiltDdl,
+  schema: string,
+  event: QueryEvent,
+  signal: AbortSignal,
+): Promise<DdlOutcome | null> {
+  const { router, tables, target, eventFilter } = options;
+  const isDuringCopy = tables.isCopied(schema, "", event.end);
+  if (!isDuringCopy || router.routeSchema(schema) === target.metaSchema) await refuseSharedSchema(options, schema, event, signal);
+  const { rows } = await target.query(
+    `SELECT TABLE_NAME FROM information_schema.TABLES WHERE TABLE_SCHEMA = ${textLiteral(router.routeSchema(schema))}`,
+    signal,
+  );
+  const eventTypes = ["drop database", "drop table"];
+  const isDropped = (name: string) => {
+    if (tables.isCopied(schema, name, event.end)) return false;
+    const table = quoteTable(schema, name);
+    const { decision, eventType } = eventFilter.decideStatement({ schema, table: name, eventTypes, sql: `DROP TABLE ${table}` });
+    if (decision === "error") throw dmErrors.eventFilter([eventType, table]);
+    return decision === "do";
+  };
+  // Filters know tables by their names in the source.
+  const dropped = rows.flatMap(([name]) => {
+    const there = { schema: router.routeSchema(schema), table: textOf(name ?? "") };
+    const { names, isComplete } = router.sourcesOf(schema, there);
+    if (!names.every(isDropped)) return [];
+    if (isComplete || !eventFilter.dependsOnTable(schema, eventTypes)) return [names];
+    const problem = `a filter may protect some of the tables that are routed to ${quoteTable(there.schema, there.table)}`;
+    throw dmErrors.ddlJob(
+      [event.sql.slice(0, sqlCharactersMax)],
+      new Error(`${problem}; drop the tables that you do not need there by hand, and use \`binlog skip\``),
+    );
+  });
+  if (!isDuringCopy && (dropped.length === rows.length || eventFilter.isEmpty)) return null;
+  const gone = dropped.flat().map((name) => ({ schema, name }));
+  await refuseSharedRemoval(options, "drop", gone, event, signal);
+  const drop: DdlStatement = { kind: "dropTables", tables: gone, ifExists: true };
+  return gone.length === 0 ? nothingDone : await rebuilt.run([drop], { ...event, foreignKeyChecks: false }, signal);
+}
