@@ -37,6 +37,13 @@ describe("a worker that dies between a DDL and its checkpoint", () => {
     done: "SELECT 1 FROM s.plain WHERE id = 1",
   };
 
+  const swap = {
+    setup: "CREATE TABLE spot (id INT PRIMARY KEY, lat INT, lng INT); INSERT INTO spot VALUES (1, 10, 20)",
+    ddl: "ALTER TABLE spot CHANGE lat lng INT, CHANGE lng lat INT AFTER id",
+    held: "spot",
+    done: "SELECT 1 FROM s.spot WHERE lat = 20",
+  };
+
   /** Locks hold the moments apart: `held` makes the statement that begins with `waiting` wait until the checkpoint is locked. */
   test.each([
     {
@@ -71,8 +78,10 @@ describe("a worker that dies between a DDL and its checkpoint", () => {
       waiting: "ALTER TABLE note",
       done: "SELECT 1 FROM information_schema.STATISTICS WHERE TABLE_SCHEMA = 's' AND INDEX_NAME = 'k'",
     },
+    { ...swap, name: "two columns change names and places", waiting: "ALTER TABLE spot" },
     { ...exchange, name: "a partition and a table that look the same change rows", waiting: "ALTER TABLE part" },
     { ...exchange, name: "a translated statement exchanges a partition", waiting: "ALTER TABLE `s`.`part`", isTranslated: true },
+    { ...swap, name: "a translated statement swaps columns", waiting: "ALTER TABLE `s`.`spot`", isTranslated: true },
   ])("$name once", async ({ setup, ddl, held, waiting, done, ...rest }) => {
     const target = "isTranslated" in rest ? mysql : mariadb;
     await using watcher = await openSql(target);

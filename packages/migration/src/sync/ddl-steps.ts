@@ -27,8 +27,8 @@ interface StepRecord {
 export interface Step {
   /** In the target: all whose structure or name changes. */
   readonly tables: readonly PlaceName[];
-  /** Its rows are exchanged with a partition's, which its definition does not reveal. */
-  readonly exchanged?: PlaceName;
+  /** Its rows are exchanged with a partition's, or its values between columns, which its definition may not reveal. */
+  readonly exchanged?: PlaceName | undefined;
   /** Safe to repeat: DROP, TRUNCATE and statements about schemas. */
   readonly isRepeatable: boolean;
   /** `hasRun` is consulted if the connection is lost. Returns false if the target already has the change. */

@@ -1,8 +1,10 @@
 /** Runs a rebuilt statement in the target, clause by clause if the target already has some of it. */
+
 import { type DdlDialect, type DdlStatement, printStatement, type QueryEvent, splitStatement, statementTables } from "@skein/mysql";
 import { bytesOf } from "../target/core/meta-tables.ts";
 import { withFreeCheckNames } from "../target/free-check-names.ts";
 import { rebuiltSession, type SessionDefaults } from "./core/ddl-session.ts";
+import { reusesColumnName } from "./core/reused-names.ts";
 import type { DdlHandlerOptions } from "./ddl-options.ts";
 import { type DdlSteps, wasThereErrors } from "./ddl-steps.ts";
 import { runInMariadb } from "./run-in-mariadb.ts";
@@ -38,7 +40,7 @@ export async function executeRebuilt(
   const outcome = await steps.run(
     {
       tables,
-      ...(exchanged === undefined ? {} : { exchanged: { schema: exchanged.schema ?? event.schema, name: exchanged.name } }),
+      exchanged: reusesColumnName(routed) ? tables[0] : exchanged && { schema: exchanged.schema ?? event.schema, name: exchanged.name },
       isRepeatable: tables.length === 0 || routed.kind === "dropTables" || routed.kind === "truncateTable",
       execute: (hasRun) => {
         const running = { signal, schema, hasRun, expects: wasThereErrors };

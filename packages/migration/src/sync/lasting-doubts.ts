@@ -15,6 +15,7 @@ import { dmErrors } from "../errors.ts";
 import { hasRows } from "../live/servers.ts";
 import { bytesOf } from "../target/core/meta-tables.ts";
 import { isCascading } from "./core/foreign-key-roles.ts";
+import { reusesColumnName } from "./core/reused-names.ts";
 import { mayBeComputedDifferently, mayBeMisread } from "./core/unportable-defaults.ts";
 import type { PlaceName } from "./core/written-statement.ts";
 import type { DdlHandlerOptions } from "./ddl-options.ts";
@@ -49,7 +50,7 @@ export async function warnOfLastingDoubts(
     if (before !== null && (target.isTiDB || target.flavor !== flavor))
       reasons.push(...(await algorithmRisks(options, before, table, logged, signal)));
     // Statements that restore the definition do not make the copy start again, and are replayed on rows that may already have them.
-    if (before !== null && tables.mayBeCopied(table.schema, table.name, event.end) && rewritesRows(before, table, event.sql))
+    if (before !== null && tables.mayBeCopied(table.schema, table.name, event.end) && rewritesRows(before, table, logged))
       reasons.push("it was altered during the copy, which may have brought rows that already had the change");
     if (await mayMissCascades(options, before, table, event, signal))
       reasons.push("it got a cascading foreign key during the copy, which read it and the parent table at different moments");
@@ -161,12 +162,13 @@ async function mayMissCascades(
 }
 
 /** Whether the ALTER renames, converts or numbers a column, or may drop duplicates. */
-function rewritesRows(before: TableDefinition, after: TableDefinition, sql: string): boolean {
+function rewritesRows(before: TableDefinition, after: TableDefinition, logged: LoggedDdl): boolean {
+  if (/\bIGNORE\b/i.test(logged.event.sql) || logged.tryStatements()?.some(reusesColumnName) === true) return true;
   const lostNames = addedColumns(after, before).length > 0;
   const typeIn = ({ columns }: TableDefinition, name: string) => columns.find((column) => column.name === name)?.type;
   const isConverted = ({ name, type }: ColumnDefinition) => JSON.stringify(typeIn(before, name) ?? type) !== JSON.stringify(type);
   const isRefilled = ({ autoIncrement }: ColumnDefinition) => lostNames || autoIncrement === true;
-  return /\bIGNORE\b/i.test(sql) || after.columns.some(isConverted) || addedColumns(before, after).some(isRefilled);
+  return after.columns.some(isConverted) || addedColumns(before, after).some(isRefilled);
 }
 
 /** None for a new table, which has no rows to fill. */

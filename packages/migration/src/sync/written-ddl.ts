@@ -1,9 +1,11 @@
 /** Runs a statement verbatim, with routed names and the logged session settings, and reads the new structures back from the target. */
+
 import { type QueryEvent, type StatementOutline, schemaOfName, type TableDefinition } from "@skein/mysql";
 import { dmErrors } from "../errors.ts";
 import { bytesOf } from "../target/core/meta-tables.ts";
 import { refusalIn } from "../target/target-errors.ts";
 import { sessionFacts, writtenSession } from "./core/ddl-session.ts";
+import { reusesColumnName } from "./core/reused-names.ts";
 import { encodingDifference } from "./core/session-differences.ts";
 import { type PlaceName, writtenStatement } from "./core/written-statement.ts";
 import { type DdlOutcome, nothingDone, sqlCharactersMax } from "./ddl-options.ts";
@@ -65,7 +67,8 @@ export async function runAsWritten(
     if (alter?.kind === "alterTable" && place !== undefined) await refuseDifferentValues(options, alter, place, tracked, event, signal);
   }
   const checkSurvivors = await watchDroppedRows(options, event.sql, tracked, signal);
-  const exchanged = outline.names.find(({ role }) => role === "exchanged");
+  const exchanged =
+    logged.tryStatements()?.some(reusesColumnName) === true ? subject : outline.names.find(({ role }) => role === "exchanged");
   const isCreate = /^create (?:table|sequence)$/.test(outline.what) && place !== undefined;
   const sourceEngine = isCreate ? await sessionEngine(options, place, event.sql, signal) : null;
   const engine = sourceEngine === null ? null : await supportedEngine(target, sourceEngine, signal);
@@ -85,7 +88,7 @@ export async function runAsWritten(
   const outcome = await steps.run(
     {
       tables: names.map(({ schema, name }) => route(schema, name)),
-      ...(exchanged === undefined ? {} : { exchanged: route(exchanged.schema ?? event.schema, exchanged.name) }),
+      exchanged: exchanged && route(exchanged.schema ?? event.schema, exchanged.name),
       isRepeatable: names.length === 0 || /^(?:drop|truncate) table$|^drop sequence$/.test(outline.what),
       execute: async (hasRun) => {
         const bytes = written.isAsLogged ? Buffer.from(event.sqlBytes).toString("latin1") : bytesOf(written.text);
