@@ -139,3 +139,15 @@ test("a negative number as an expression default is compared by its value", () =
   expect(differences(["mysql", "(a int DEFAULT (-(1)))"], ["mariadb", "(a int DEFAULT -1)"])).toEqual([]);
   expect(differences(["mysql", "(a int DEFAULT (-(1)))"], ["mariadb", "(a int DEFAULT -2)"])).toHaveLength(1);
 });
+
+const ranged = (count: string, list = "") => `RANGE (a) SUBPARTITION BY HASH (a) ${count} (PARTITION p VALUES LESS THAN (1) ${list})`;
+test.each([
+  ["HASH (a) PARTITIONS 6", "HASH (a) PARTITIONS 10", 1],
+  ["KEY (a) PARTITIONS 2", "KEY (a) (PARTITION p0, PARTITION p1 COMMENT ', partition x')", 0],
+  ["HASH (a)", "HASH (a) PARTITIONS 1", 0],
+  [ranged("SUBPARTITIONS 2"), ranged("SUBPARTITIONS 3"), 1],
+  [ranged("SUBPARTITIONS 2"), ranged("", "(SUBPARTITION x, SUBPARTITION y)"), 0],
+])("partitions by %s and by %s have %i differences", (ours, theirs, count) => {
+  const parse = (text: string) => parseCreateTable(`CREATE TABLE t (a int) PARTITION BY ${text}`, { flavor: "mysql", schema: "s" });
+  expect(definitionDifferences(parse(ours), parse(theirs), { source: "mysql", target: "mysql" })).toHaveLength(count);
+});

@@ -24,7 +24,7 @@ import {
 } from "@skein/mysql";
 import type { Route, Router } from "../../filter/core/router.ts";
 import { isCascading } from "../../sync/core/foreign-key-roles.ts";
-import { partitionBounds } from "./partition-bounds.ts";
+import { hashedPartitions, partitionBounds } from "./partition-bounds.ts";
 import { jsonCheckedColumn } from "./shown-table.ts";
 
 export interface Families {
@@ -330,12 +330,12 @@ function indexText(index: IndexDefinition, columns: readonly ColumnDefinition[],
   return `${kind} (${texts.join()})${method}${parser === undefined ? "" : ` ${parser}`}${invisible ? " invisible" : ""}`;
 }
 
-/** The method, and the partitions' names and values. Those of system versioning come and go with each server's own history. */
+/** The method, and the partitions' names, values or number. Those of system versioning come and go with each server's own history. */
 function partitioningText(partitioning: string, { source, target }: Families): string | undefined {
   if (/^\s*SYSTEM_TIME/i.test(partitioning)) return source === target ? "SYSTEM_TIME" : undefined;
   const method = /^\s*(?:LINEAR )?\w+/.exec(partitioning)?.[0];
   const names = partitionBounds(partitioning).map(({ name, bound }) => `${name} ${bound}`.trim());
-  return method && [method.trim(), ...names].join(" ").toLowerCase();
+  return method && [method.trim(), ...names, ...hashedPartitions(partitioning)].join(" ").toLowerCase();
 }
 
 /** Without the options that name a server's folders or routed tables, and those that Aria adds by a server's setting. */

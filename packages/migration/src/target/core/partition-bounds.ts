@@ -29,3 +29,14 @@ function partitionValue(literal: string): string {
   const [, year, month, day, time = ""] = /^(\d{4})(\d\d)(\d\d)(\d*?)0*$/.exec(digits) ?? [];
   return year === undefined ? literal : `${year}-${month}-${day} ${time}`.trim();
 }
+
+/** Such as `4 partitions`, for each level that is spread by a hash. Servers print either their number or their list. */
+export function hashedPartitions(partitioning: string): string[] {
+  const code = partitioning.replaceAll(/'(?:[^'\\]|''|\\.)*'|`[^`]*`/g, "x");
+  const listed = (word: string) => code.match(new RegExp(`[(,]\\s*${word}\\s`, "gi"))?.length ?? 0;
+  const stated = (word: string) => Number(new RegExp(`\\b${word}S (\\d+)`, "i").exec(code)?.[1] ?? 1);
+  if (/^\s*(?:LINEAR|HASH|KEY)/i.test(code)) return [`${listed("PARTITION") || stated("PARTITION")} partitions`];
+  return /\bSUBPARTITION BY\b/i.test(code)
+    ? [`${listed("SUBPARTITION") / listed("PARTITION") || stated("SUBPARTITION")} subpartitions`]
+    : [];
+}
