@@ -129,6 +129,8 @@ describe("structures", () => {
     ]);
     const latin = table("CREATE TABLE t (id int NOT NULL PRIMARY KEY, v varchar(10)) DEFAULT CHARSET=latin1");
     expect(targetProblems(plain, latin, target, [])[0]?.short_error).toContain("charset");
+    const documents = parseCreateTable("CREATE TABLE t (j json)", { flavor: "mysql", schema: "shop" });
+    expect(targetProblems(documents, table("CREATE TABLE t (j longtext COLLATE utf8mb4_bin)"), target, [])).toEqual([]);
     const padded = table("CREATE TABLE t (id bigint NOT NULL PRIMARY KEY, v char(10)) DEFAULT CHARSET=utf8mb4");
     expect(targetProblems(plain, padded, target, []).map(({ short_error }) => short_error)).toEqual([
       "column `v`: varchar 10 of `shop`.`t` is char 10 in `shop`.`t`, which may change values",

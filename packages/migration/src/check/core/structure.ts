@@ -117,6 +117,7 @@ export function targetProblems(
       warn(`column \`${column.name}\` of ${quoted(source)} is generated in ${name}, so its values are not migrated`);
     else if (mayConvert(column, other))
       warn(`column \`${column.name}\`: ${typeText(column)} of ${quoted(source)} is ${typeText(other)} in ${name}, which may change values`);
+    else if (column.type.name === "json" && other.type.charset === "utf8mb4") continue;
     else if (textOf(column.type.charset) !== textOf(other.type.charset)) {
       warn(
         `column \`${column.name}\`: charset ${column.type.charset ?? ""} of ${quoted(source)} is ${other.type.charset ?? ""} in ${name}`,
