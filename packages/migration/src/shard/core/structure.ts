@@ -75,6 +75,8 @@ export function holds(wide: ColumnDefinition, narrow: ColumnDefinition): boolean
 /** Whether rows that omit the column get the same value. */
 export function fillsAlike(one: ColumnDefinition, other: ColumnDefinition): boolean {
   const [own, theirs] = [defaultText(one), defaultText(other)];
+  // A FLOAT rounds its default, and keeps that value when it becomes a DOUBLE.
+  if ((one.type.name === "float") !== (other.type.name === "float") && Math.abs(Math.fround(Number(own)) - Number(own)) > 0) return false;
   return own === theirs || ((own.startsWith("(") || theirs.startsWith("(")) && isSameExpression(own, theirs));
 }
 

@@ -62,9 +62,10 @@ export function mayBeMisread({ type, defaultSql = "" }: ColumnSpec, sql: string,
   return Number(/(?:now|time|timestamp)\((\d)\)/i.exec(defaultSql)?.[1] ?? 0) > decimals;
 }
 
-/** For a new column that is filled from the other columns of each row. Servers differ in the range of their Unix times. */
+/** For a new column that is filled from the other columns of each row. Servers differ in the range of their Unix times and TIMESTAMPs. */
 export function mayBeComputedDifferently({ type, defaultSql = "" }: ColumnDefinition, table: TableDefinition, servers: Servers): boolean {
   if (!table.columns.some(({ name }) => mentions(defaultSql, name))) return false;
-  if (/\b(?:unix_timestamp|from_unixtime)\s*\(/i.test(defaultSql)) return servers.isOtherFamily || servers.isOtherVersion;
+  if (type.name === "timestamp" || /\b(?:unix_timestamp|from_unixtime)\s*\(/i.test(defaultSql))
+    return servers.isOtherFamily || servers.isOtherVersion;
   return servers.isOtherFamily && dependsOnServer(computed(defaultSql, type), table);
 }
