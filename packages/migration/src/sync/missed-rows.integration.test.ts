@@ -43,6 +43,15 @@ describe.each([
     expect(await codesAfter("id INT PRIMARY KEY, v INT, w INT", `DELETE FROM d.t WHERE id IN (${ids})`, logged)).toEqual(codes);
   });
 
+  test("a child that one statement deletes together with its parent is not missed, and can come back", async () => {
+    const copied = `CREATE TABLE p (id INT PRIMARY KEY); INSERT p VALUES (0), (1), (2);
+      ${large("id INT, v INT, FOREIGN KEY (v) REFERENCES p (id) ON DELETE CASCADE")}; INSERT t VALUES (1, 1), (2, 1), (3, 2)`;
+    const logged = `BEGIN; DELETE p, t FROM p JOIN t ON t.v = p.id WHERE p.id = 1; DELETE p, t FROM p LEFT JOIN t ON t.v = p.id WHERE p.id > 0;
+      INSERT p VALUES (1), (2); INSERT t VALUES (1, 1), (2, 1), (3, 2); COMMIT`;
+    expect(await warningsOf(await prepare(...pair(), { copied, logged }))).toEqual([]);
+    expect(await expectEqual(...pair(), "d")).toBe(25_606);
+  });
+
   test("a row that a filter has left out is not missed", async () => {
     const logged = "INSERT t VALUES (1); CREATE TABLE pause (a INT); DELETE FROM t";
     const config = await prepare(...pair(), { copied: "CREATE TABLE t (a INT)", logged });

@@ -290,7 +290,7 @@ function laneStatements({ items, serial, counted, passing }: LaneWork, limits: B
     const safe = isSafe || isRepeat;
     if (after === null) {
       removals.add("delete", entry.plan, entry.image);
-      if (!safe) sought.add(entry.plan, 1);
+      if (!safe && !entry.plan.mayBeDeletedTwice) sought.add(entry.plan, 1);
     } else if (isPatch) patches.push({ plan: after.plan, before: entry.image, after: after.row, isSafe });
     else if (after.plan.plainInserts) {
       if (safe && after.plan.key !== null) removals.add("delete", after.plan, after.row);
@@ -312,7 +312,8 @@ function laneStatements({ items, serial, counted, passing }: LaneWork, limits: B
   }
   updates.addTo(puts);
   const ordered = [...patches, ...serial];
-  for (const { plan, before, isSafe } of ordered) if (before !== null && !isSafe) sought?.add(plan, 1);
+  for (const { plan, before, after, isSafe } of ordered)
+    if (before !== null && !isSafe && (after !== null || !plan.mayBeDeletedTwice)) sought?.add(plan, 1);
   const rest = [...removals.statements(), ...puts.statements(), ...serialStatements(ordered, limits, isRepeat)];
   const seen = passing.flatMap(({ plan, image }) => advanceCounter(plan, image, limits));
   return [...countedInserts(counted, limits), ...rest, ...seen];

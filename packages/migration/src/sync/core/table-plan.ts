@@ -64,6 +64,8 @@ export interface TablePlan {
    * on its own is in no log, so the target's engine has to do it again, in the same order.
    */
   readonly cascades: boolean;
+  /** A DELETE of several tables also logs the children that its cascade has already removed. */
+  readonly mayBeDeletedTwice: boolean;
   /** Unique text columns whose update the target's cascade may drop, with the whole row's, and without an error. */
   readonly checkedColumns: readonly PlanColumn[];
   /** The start of a versioned row's period, if cascades may have set it by the target's clock. */
@@ -205,6 +207,7 @@ export function planTable(
   const counterIndex = columns.find((_, at) => targetOf[at]?.autoIncrement === true)?.sourceIndex ?? -1;
   // Without REPLACE, a short-lived row can advance the counter only at its own time, when no other row is in its way.
   const keepsOrder = role !== "none" || (counterIndex >= 0 && (hasPeriodKey || (keepsRowStart && uniques.length > 1)));
+  const mayBeDeletedTwice = [...source.foreignKeys, ...target.foreignKeys].some(({ onDelete }) => onDelete?.toUpperCase() === "CASCADE");
   const isWhole = isRewritable(target, position);
   return {
     sourceSchema: source.schema,
@@ -220,11 +223,13 @@ export function planTable(
     columnList: `(${columns.map(({ sqlName }) => sqlName).join(",")})`,
     key: keyColumns,
     cascades: role === "cascades",
+    mayBeDeletedTwice,
     checkedColumns: hasOwnCascades
       ? columns.filter(({ comparison }, at) => comparison?.dropsBlanks === false && uniques.some(({ parts }) => parts.includes(at)))
       : [],
     ownRowStart: role === "cascades" ? columns.find((_, at) => targetOf[at] !== undefined && isRowStart(targetOf[at])) : undefined,
-    countsRows: keyColumns === null && !keepsOrder && !isSequence && columns.every(({ image }) => image !== null) && isWhole,
+    countsRows:
+      keyColumns === null && !keepsOrder && !mayBeDeletedTwice && !isSequence && columns.every(({ image }) => image !== null) && isWhole,
     isWhole,
     mayBeStale: false,
     isSequence,
