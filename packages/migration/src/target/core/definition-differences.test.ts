@@ -144,10 +144,12 @@ const ranged = (count: string, list = "") => `RANGE (a) SUBPARTITION BY HASH (a)
 test.each([
   ["HASH (a) PARTITIONS 6", "HASH (a) PARTITIONS 10", 1],
   ["KEY (a) PARTITIONS 2", "KEY (a) (PARTITION p0, PARTITION p1 COMMENT ', partition x')", 0],
+  ["KEY (a)", "KEY (b)", 1],
+  ["KEY (`a`)", "KEY ALGORITHM = 2 (a)", 0],
   ["HASH (a)", "HASH (a) PARTITIONS 1", 0],
   [ranged("SUBPARTITIONS 2"), ranged("SUBPARTITIONS 3"), 1],
   [ranged("SUBPARTITIONS 2"), ranged("", "(SUBPARTITION x, SUBPARTITION y)"), 0],
 ])("partitions by %s and by %s have %i differences", (ours, theirs, count) => {
-  const parse = (text: string) => parseCreateTable(`CREATE TABLE t (a int) PARTITION BY ${text}`, { flavor: "mysql", schema: "s" });
+  const parse = (text: string) => parseCreateTable(`CREATE TABLE t (a int, b int) PARTITION BY ${text}`, { flavor: "mysql", schema: "s" });
   expect(definitionDifferences(parse(ours), parse(theirs), { source: "mysql", target: "mysql" })).toHaveLength(count);
 });

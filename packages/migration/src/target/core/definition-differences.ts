@@ -2,6 +2,7 @@
  * Compares two definitions that servers have printed, whatever way led to them. What a faithful translation changes (display widths,
  * the spelling of expressions, generated names of constraints, the nearest collation) is no difference.
  */
+
 import {
   type ColumnDefinition,
   canonicalDefault,
@@ -22,6 +23,7 @@ import {
   unhashedPart,
   unquote,
 } from "@skein/mysql";
+import { mentions } from "../../check/core/dependencies.ts";
 import type { Route, Router } from "../../filter/core/router.ts";
 import { isCascading } from "../../sync/core/foreign-key-roles.ts";
 import { hashedPartitions, partitionBounds } from "./partition-bounds.ts";
@@ -246,7 +248,7 @@ function factsOf(table: TableDefinition, families: Sides): Facts {
     collation: collationOf(table.collation, families),
     comment: table.comment,
     engine: families.target === "tidb" ? undefined : table.engine?.replace(/^Aria$/, isSameFamily ? "Aria" : "InnoDB").toLowerCase(),
-    partitioning: partitioningText(table.partitioning ?? "", families),
+    partitioning: partitioningText(table, families),
     options: isSameFamily ? optionsText(table) : undefined,
   });
   facts.set("table: column order", columns.map(({ name }) => name).join());
@@ -330,12 +332,15 @@ function indexText(index: IndexDefinition, columns: readonly ColumnDefinition[],
   return `${kind} (${texts.join()})${method}${parser === undefined ? "" : ` ${parser}`}${invisible ? " invisible" : ""}`;
 }
 
-/** The method, and the partitions' names, values or number. Those of system versioning come and go with each server's own history. */
-function partitioningText(partitioning: string, { source, target }: Families): string | undefined {
+/** The method, its columns, and the partitions' names, values or number. Those of system versioning come and go with each server's own history. */
+function partitioningText({ partitioning = "", columns }: TableDefinition, { source, target }: Families): string | undefined {
   if (/^\s*SYSTEM_TIME/i.test(partitioning)) return source === target ? "SYSTEM_TIME" : undefined;
   const method = /^\s*(?:LINEAR )?\w+/.exec(partitioning)?.[0];
   const names = partitionBounds(partitioning).map(({ name, bound }) => `${name} ${bound}`.trim());
-  return method && [method.trim(), ...names, ...hashedPartitions(partitioning)].join(" ").toLowerCase();
+  const head = partitioning.replace(/\(\s*PARTITION\s.*/is, "");
+  const expressions = head.split(/\bSUBPARTITION BY\b/i).map((level) => /\((.*)\)/s.exec(level)?.[1] ?? "");
+  const inputs = expressions.map((text) => `(${columns.flatMap(({ name }) => (mentions(text, name) ? name : [])).join()})`);
+  return method && [method.trim(), ...inputs, ...names, ...hashedPartitions(partitioning)].join(" ").toLowerCase();
 }
 
 /** Without the options that name a server's folders or routed tables, and those that Aria adds by a server's setting. */
