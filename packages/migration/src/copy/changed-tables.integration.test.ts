@@ -84,6 +84,12 @@ describe.each([
     expect(await expectEqual(...pair(), "d")).toBe(3);
   });
 
+  test("leaves no empty database behind if that is dropped", async () => {
+    const { replicate } = await copyWith(pair(), "DROP DATABASE d");
+    await replicate();
+    expect(await pair()[1].sql("SHOW DATABASES LIKE 'd'")).toEqual([]);
+  });
+
   test.each(["n", "_u_new"])("is copied again if %s replaces it by hand", async (name) => {
     const rotation = `CREATE TABLE ${name} LIKE u; INSERT ${name} VALUES (2); RENAME TABLE u TO _u_old, ${name} TO u; INSERT u VALUES (3)`;
     expect(await migrate(rotation)).toEqual(["_u_old", "u"]);

@@ -3,7 +3,7 @@ import { type DdlStatement, type QueryEvent, quoteTable } from "@skein/mysql";
 import { dmErrors } from "../errors.ts";
 import { textLiteral, textOf } from "../target/core/meta-tables.ts";
 import { type DdlHandlerOptions, type DdlOutcome, nothingDone, sqlCharactersMax } from "./ddl-options.ts";
-import { RebuiltDdl } from "./rebuilt-ddl.ts";
+import type { RebuiltDdl } from "./rebuilt-ddl.ts";
 import { refuseSharedRemoval, refuseSharedSchema } from "./shared-tables.ts";
 
 /**
@@ -45,6 +45,10 @@ export async function dropSchemaPartly(
     );
   });
   if (!isDuringCopy && (dropped.length === rows.length || eventFilter.isEmpty)) return null;
+  if (dropped.length === rows.length && !tables.copiedAfter(event.end).some((table) => table.schema === schema)) {
+    await refuseSharedSchema(options, schema, event, signal);
+    return null;
+  }
   const gone = dropped.flat().map((name) => ({ schema, name }));
   await refuseSharedRemoval(options, "drop", gone, event, signal);
   const drop: DdlStatement = { kind: "dropTables", tables: gone, ifExists: true };
