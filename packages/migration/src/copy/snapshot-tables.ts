@@ -20,7 +20,7 @@ import { SharedSnapshot } from "./shared-snapshot.ts";
 import { openLocked, openSnapshot } from "./snapshot.ts";
 import { leanestRowImage, logsEveryCascade, openSource, readDefinition, type SourceDefinition } from "./source.ts";
 import { type Admission, sourceWork } from "./source-link.ts";
-import { targetHasStricterKey } from "./structures.ts";
+import { targetKey } from "./structures.ts";
 import { clearTable } from "./table-place.ts";
 
 /** Limit for the small groups that share a snapshot. */
@@ -59,7 +59,7 @@ export async function planSnapshots(
     const isLocked = consistency !== "none" && ignoresSnapshots(source.definition);
     const own = factsOf(table, source, keysMatter);
     const cannotReplay = async () =>
-      (isUnread(table) && isLoggedInPart(source.definition, rowImage)) || (await replayMayCollide(run, table, source, connection, signal));
+      (isUnread(table) && isLoggedInPart(source.definition, rowImage)) || (await replayMayGoWrong(run, table, source, connection, signal));
     const isAlone = own.isAlone || (consistency === null && (await cannotReplay()));
     facts.push({ ...own, isAlone, of: table, isLocked });
   }
@@ -150,10 +150,10 @@ export async function openSnapshots(
 }
 
 /**
- * A stricter key of the target rules out REPLACE, so changes that are replayed over newer rows could look like duplicates. A snapshot
- * leaves nothing to replay. Merged tables do without one, since they could not start again if it were lost.
+ * Changes that are replayed over newer rows double them if the target has no key, and can look like duplicates if its key is stricter. A
+ * snapshot leaves nothing to replay. Merged tables could not start again if it were lost, so they take one only to avoid wrong rows.
  */
-async function replayMayCollide(
+async function replayMayGoWrong(
   run: CopyRun,
   table: CopyTable,
   { definition }: SourceDefinition,
@@ -161,8 +161,8 @@ async function replayMayCollide(
   signal: AbortSignal,
 ): Promise<boolean> {
   if (!isUnread(table)) return false;
-  if (!(await targetHasStricterKey(run.target, definition, table.route, signal))) return false;
-  if (await isMerged(run, table, signal)) return false;
+  const key = await targetKey(run.target, definition, table.route, signal);
+  if (key === "fitting" || (key === "none" ? run.config.mode === "full" : await isMerged(run, table, signal))) return false;
   if (run.flavor === "mariadb" && !ignoresSnapshots(definition)) return true;
   const grants = await sourceWork(() => readGrants(connection, signal), signal);
   return grants.has("LOCK TABLES", table.schema) || (grants.has("RELOAD") && !ignoresSnapshots(definition));
@@ -173,9 +173,14 @@ function isUnread({ row, state }: CopyTable): boolean {
   return state.kind !== "finished" && !(row.state === "copying" && row.high === null);
 }
 
-function factsOf({ schema, table, bytesEstimate }: CopyTable, { definition }: SourceDefinition, keysMatter: boolean): TableFacts {
+function factsOf({ schema, table, bytesEstimate, row }: CopyTable, { definition }: SourceDefinition, keysMatter: boolean): TableFacts {
   const carries = (action: string | undefined) => /^(?:CASCADE|SET NULL|SET DEFAULT)$/i.test(action ?? "");
-  const keys = keysMatter ? definition.foreignKeys.filter(({ onDelete, onUpdate }) => carries(onDelete) || carries(onUpdate)) : [];
+  // A key that was dropped after the table was read has cascaded until then.
+  const keys = keysMatter
+    ? [...definition.foreignKeys, ...(row.definition?.foreignKeys ?? [])].filter(
+        ({ onDelete, onUpdate }) => carries(onDelete) || carries(onUpdate),
+      )
+    : [];
   return {
     schema,
     table,

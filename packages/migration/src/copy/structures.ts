@@ -6,6 +6,7 @@
 import type { Logger } from "@skein/base";
 import {
   type ByteString,
+  findColumn,
   isRowStart,
   mapCharset,
   mapCollation,
@@ -15,6 +16,7 @@ import {
   type TableDefinition,
   targetCreateTable,
 } from "@skein/mysql";
+import { hasRowKey } from "../check/core/structure.ts";
 import { dmErrors } from "../errors.ts";
 import { type Route, type Router, withRoutedKeys } from "../filter/core/router.ts";
 import { hasIndex, nameOf } from "../shard/core/structure.ts";
@@ -291,11 +293,27 @@ export async function hasLeftPlace(target: Target, route: Route, { definition }:
   return outdatesPlans({ ...definition, indexes }, now);
 }
 
-/** Also for a table that the copy has yet to create. */
-export async function targetHasStricterKey(target: Target, source: TableDefinition, route: Route, signal: AbortSignal): Promise<boolean> {
+/** How the target's table tells rows apart, compared with the source's. Also for a table that the copy has yet to create. */
+export async function targetKey(
+  target: Target,
+  source: TableDefinition,
+  route: Route,
+  signal: AbortSignal,
+): Promise<"none" | "stricter" | "fitting"> {
   const found = await readTargetTable(target, route, signal);
   const dialect = dialectOf(target);
-  return found === null ? getsStricterKey(source, dialect, target.collations) : hasStricterKey(source, found.definition, dialect);
+  if (found === null ? getsStricterKey(source, dialect, target.collations) : hasStricterKey(source, found.definition, dialect))
+    return "stricter";
+  if (found === null) return "fitting";
+  // A key that the target numbers by itself finds no row of the source.
+  const isWritten = (name: string) =>
+    findColumn(source.columns, name) !== undefined || route.extracted.some(({ column }) => column.toLowerCase() === name.toLowerCase());
+  return hasRowKey({
+    ...found.definition,
+    indexes: found.definition.indexes.filter(({ parts }) => parts.every(({ column }) => isWritten(column ?? ""))),
+  })
+    ? "fitting"
+    : "none";
 }
 
 export async function readTargetTable(

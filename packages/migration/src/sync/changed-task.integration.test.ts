@@ -57,13 +57,15 @@ test.each([
 
 test("after a load, warns of tables that the dump lacks, or that needed a snapshot", async () => {
   await dumpAndLoad(mariadb, other, `${twoRows}; CREATE TABLE loose (a INT); CREATE TABLE unseen (a INT PRIMARY KEY)`);
+  await mariadb.sql("INSERT d.loose VALUES (1); DELETE FROM d.t");
+  const [end] = await mariadb.sql("SHOW MASTER STATUS");
   await other.sql(`DELETE FROM dm_meta.task_copy_table WHERE cp_table = 'unseen';
-      UPDATE dm_meta.task_copy_table SET high_pos = high_pos + 1 WHERE cp_table <> ''`);
+      UPDATE dm_meta.task_copy_table SET high_pos = ${end?.["Position"]} WHERE cp_table <> ''`);
   await mariadb.sql("CREATE TABLE d.late (a INT PRIMARY KEY); RENAME TABLE d.late TO d.later; CREATE TABLE d.late LIKE d.t");
   const config = testSubtask(mariadb, other, { mode: "load&sync" });
   await using connection = await openConnection(world, endpointOf(config.to), { mode: "bytes" });
   await catchUp(config, world, await loadCopyState(connection, config, "mariadb", never));
-  expect((await listWarnings(connection, config, never)).map(({ warning }) => warning.detail)).toEqual([
+  expect((await listWarnings(connection, config, never)).map(({ warning }) => warning.detail).sort()).toEqual([
     expect.stringMatching(/`loose`.*not a snapshot/),
     expect.stringMatching(/`unseen`.*the dump lacks it/),
   ]);

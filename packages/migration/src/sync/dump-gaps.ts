@@ -1,11 +1,8 @@
 /** What replication cannot make up for after a load. Only now is the source at hand to be compared with the dump. */
-import { type Connection, comparePositions, type Position, quoteTable } from "@skein/mysql";
-import { hasRowKey } from "../check/core/structure.ts";
-import { needsOneMoment } from "../copy/core/row-rules.ts";
+import { type Connection, type Position, quoteTable } from "@skein/mysql";
 import { listTables } from "../copy/source.ts";
 import { dmErrors } from "../errors.ts";
 import type { TableFilter } from "../filter/core/table-filter.ts";
-import { isCascading } from "./core/foreign-key-roles.ts";
 import { outlineEvent } from "./core/logged-statement.ts";
 import { renamesOf } from "./core/rename-evidence.ts";
 import { concernedNames } from "./core/written-statement.ts";
@@ -24,19 +21,9 @@ export interface DumpGapFacts {
 }
 
 export async function warnOfDumpGaps(facts: DumpGapFacts, signal: AbortSignal): Promise<void> {
-  const warn = (table: string, reason: string) => facts.warnings.raise(`${table} ${reason}`, () => dmErrors.rowsInDoubt([table, reason]));
-  for (const { schema, table } of facts.copy.tables ?? []) {
-    const loaded = facts.copy.table(schema, table);
-    if (loaded?.definition == null || comparePositions(loaded.low, loaded.high) === 0) continue;
-    const { definition } = loaded;
-    const cascades = definition.foreignKeys.some(({ onDelete, onUpdate }) => isCascading([onDelete, onUpdate]));
-    if (cascades || needsOneMoment(definition, hasRowKey(definition)))
-      warn(
-        quoteTable(schema, table),
-        "its dump is not a snapshot, and changes during it cannot be repeated without a key or with cascades",
-      );
-  }
-  for (const table of await undumpedTables(facts, signal)) warn(table, "the dump lacks it, so it gets only later changes");
+  const reason = "the dump lacks it, so it gets only later changes";
+  for (const table of await undumpedTables(facts, signal))
+    facts.warnings.raise(`${table} ${reason}`, () => dmErrors.rowsInDoubt([table, reason]));
 }
 
 /** Quoted names. Those that have come to be since the dump get all their rows from the binlog. */

@@ -5,6 +5,7 @@
  *   rows ──▶ held ──▶ commit: applied · rollback: dropped · XA prepare: kept by name until XA COMMIT or XA ROLLBACK
  *             └ too large to hold: its outcome is looked up in the log, and the rest passes or is left out
  */
+
 import type { Logger, World } from "@skein/base";
 import { type BinlogEvent, compareBinlogFiles, type Position, type QueryEvent, quoteTable, type Row, type RowsEvent } from "@skein/mysql";
 import { dmErrors } from "../errors.ts";
@@ -24,6 +25,7 @@ import { TransactionOutline } from "./core/transaction-outline.ts";
 import type { DefinitionGuard } from "./definition-guard.ts";
 import { type LogHistory, type PreparedRows, type TransactionEnd, xidOf } from "./log-history.ts";
 import type { Progress } from "./progress.ts";
+import type { RowDoubts } from "./row-doubts.ts";
 import type { Statements } from "./statements.ts";
 import type { TableState, Tables } from "./tables.ts";
 import { turnOf } from "./turn.ts";
@@ -40,6 +42,7 @@ export interface LogReaderOptions {
   readonly tables: Pick<Tables, "cached" | "isCopied" | "resolve" | "repeatsCascades" | "repeatCascades">;
   readonly shards?: Pick<SourceShards, "skips"> | null;
   readonly definitions?: Pick<DefinitionGuard, "warnOfRows">;
+  readonly doubts?: RowDoubts;
   readonly shadowRows?: ShadowRows;
   readonly places: TablePlaces;
   readonly statements: Pick<Statements, "handle">;
@@ -358,7 +361,7 @@ export class LogReader {
     signal: AbortSignal,
     at = this.#placeOf(event),
   ): Promise<void> | null {
-    const { applier, tables, shards, shadowRows } = this.#options;
+    const { applier, tables, shards, shadowRows, doubts } = this.#options;
     if (event.hasCascades !== true && !tables.repeatsCascades) {
       return applier.drain().then(() => {
         tables.repeatCascades();
@@ -367,11 +370,15 @@ export class LogReader {
     }
     if (shards?.skips(event.table, at) === true) return null;
     shadowRows?.note(event);
+    doubts?.read(event, at);
     const { schema, table } = event.table;
     const state = tables.cached(event.table, at);
     if (state !== undefined) return this.#changeRows(event, number, transaction, at, state);
     // Before its low watermark a table may have had another structure than the one that is known: such rows are not even looked at.
-    if (tables.isCopied(schema, table, at.end, at.gtid)) return null;
+    if (tables.isCopied(schema, table, at.end, at.gtid)) {
+      doubts?.skipped(schema, table);
+      return null;
+    }
     return tables
       .resolve(event.table, event.timestamp, signal)
       .then((resolved) => this.#changeRows(event, number, transaction, at, resolved) ?? undefined);
@@ -403,15 +410,17 @@ export class LogReader {
     const hidesCascades = event.foreignKeyChecks && event.hasCascades !== true;
     const plan = rows.plan.cascades && !hidesCascades && action !== "insert" ? { ...rows.plan, cascades: false } : rows.plan;
     const filter = isPartial && rows.filter !== null ? guardedFilter(plan, rows.filter) : rows.filter;
+    const mayBeCopied = state.safeUntil !== null && order.wasLogged(at, state.safeUntil);
     let isEmpty = true;
     for (const run of rows.periodEnd === null ? [{ action, rows: changes }] : presentChanges({ action, rows: changes }, rows.periodEnd)) {
       if (run.rows.length === 0 || isIgnored(state, run.action)) continue;
       const kept = filter === null ? run.rows : keptRows(run.action, run.rows, filter);
       if (kept.length === 0) continue;
       isEmpty = false;
+      if (mayBeCopied) this.#options.doubts?.replayed(plan, run.action);
       progress.rows += run.action === "update" ? kept.length / 2 : kept.length;
       if (isPartial) {
-        const mayBeApplied = (state.safeUntil !== null && order.wasLogged(at, state.safeUntil)) || guard.overlaps(at);
+        const mayBeApplied = mayBeCopied || guard.overlaps(at);
         applier.addPartialRows(plan, partialChanges(plan, run.action, kept, { omittedColumns: event.omittedColumns, mayBeApplied }), facts);
       } else if (run.action === "update" && hasOwnColumns(plan)) applier.addPartialRows(plan, orderedUpdates(plan, kept), facts);
       else applier.addRows(run.action, plan, kept, facts);

@@ -52,6 +52,16 @@ describe.each([
     expect(await expectEqual(...pair(), "d")).toBe(25_606);
   });
 
+  test("a comparison that has to ignore rows of others leaves the warning of a lost delete", async () => {
+    const config = await prepare(...pair(), {
+      copied: "CREATE TABLE t (id INT PRIMARY KEY); INSERT t VALUES (1)",
+      logged: "DELETE FROM t",
+    });
+    await pair()[1].sql("UPDATE d.t SET id = 2");
+    const filters = [{ schemaPattern: "d", tablePattern: "t", events: ["truncate table"], sqlPatterns: [], action: "Ignore" as const }];
+    expect(await warningsOf({ ...config, filters })).toMatchObject([{ code: 36173 }]);
+  });
+
   test("a row that a filter has left out is not missed", async () => {
     const logged = "INSERT t VALUES (1); CREATE TABLE pause (a INT); DELETE FROM t";
     const config = await prepare(...pair(), { copied: "CREATE TABLE t (a INT)", logged });

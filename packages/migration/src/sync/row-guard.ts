@@ -43,7 +43,8 @@ export interface RowGuardOptions {
   readonly pace: ((signal: AbortSignal) => Promise<void>) | undefined;
 }
 
-type Finding = CodedError | "equal" | "unknown";
+/** `included`: the target has all the source's rows, and any others were ignored. */
+type Finding = CodedError | "equal" | "included" | "unknown";
 
 interface Turns {
   readonly window: SampleWindow;
@@ -67,6 +68,9 @@ const triesMax = 3;
 
 /** Of the warning that a comparison of the target's table replaces, or withdraws if all rows are equal. */
 export const comparedKey = (id: string): string => `${id} compared`;
+
+/** The same for a warning that the target may have too many rows. A comparison that has to ignore such rows leaves it. */
+export const surplusKey = (id: string): string => `${id} surplus`;
 
 export class RowGuard {
   readonly #options: RowGuardOptions;
@@ -173,7 +177,7 @@ export class RowGuard {
     const live = new LiveComparison({ world, servers, scopes, starts: await ends(), sharesTarget, sample, rest, ...gently }, [alone]);
     live.tables.get(pairing.id)?.ledger.changeAll();
     await settle(live, ends, signal);
-    if (live.open.length === 0) return sample === undefined ? "equal" : "unknown";
+    if (live.open.length === 0) return sample !== undefined ? "unknown" : sharesTarget ? "included" : "equal";
     const confirmed = await lasting(live, ends, signal);
     const [first] = confirmed;
     if (first === undefined) return "unknown";
@@ -183,7 +187,8 @@ export class RowGuard {
   /** A warning is in the target before any checkpoint lacks the mark. */
   async #report(id: string, finding: Finding, signal: AbortSignal): Promise<void> {
     const { warnings, target } = this.#options;
-    if (finding === "equal") {
+    if (finding === "equal") warnings.withdraw(surplusKey(id));
+    if (finding === "equal" || finding === "included") {
       this.#turns.delete(id);
       return warnings.withdraw(comparedKey(id));
     }
@@ -192,6 +197,7 @@ export class RowGuard {
     if (reported.values().some((detail) => detail === finding.detail)) return;
     reported.set(window.turn, finding.detail);
     warnings.raise(comparedKey(id), () => finding);
+    if (dmErrors.comparedRowsDiffer.is(finding)) warnings.withdraw(surplusKey(id));
     await warnings.saveNew(target, signal);
   }
 

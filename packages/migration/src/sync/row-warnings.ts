@@ -40,8 +40,8 @@ export class RowWarnings {
     if (known?.message !== error.message) this.#log.warn("rows may differ in the target", { error });
   }
 
-  has(key: string): boolean {
-    return this.#unsaved.has(key) ? this.#unsaved.get(key) !== null : this.#stored.has(key);
+  get(key: string): CodedError | null {
+    return (this.#unsaved.has(key) ? this.#unsaved : this.#stored).get(key) ?? null;
   }
 
   withdraw(key: string): void {

@@ -45,10 +45,10 @@ import { followStream } from "./follow-stream.ts";
 import { LogHistory } from "./log-history.ts";
 import { LogReader } from "./log-reader.ts";
 import { LogWatch } from "./log-watch.ts";
-import { missReporter } from "./missed-rows.ts";
 import { loadOnline, saveOnline } from "./online-store.ts";
 import { PendingAlters } from "./pending-alters.ts";
 import { Progress } from "./progress.ts";
+import { RowDoubts } from "./row-doubts.ts";
 import { RowGuard } from "./row-guard.ts";
 import { RowWarnings } from "./row-warnings.ts";
 import { applierSettings, readSourceFacts, targetConfig } from "./run-settings.ts";
@@ -328,6 +328,7 @@ class Syncer implements SyncUnit {
     });
     this.#reader = null;
     await shards?.enrol(tables, signal);
+    const doubts = new RowDoubts({ config, warnings, altered, copy, tables });
     const applier = new Applier({
       world,
       target,
@@ -338,7 +339,7 @@ class Syncer implements SyncUnit {
       ...(await applierSettings(syncer, target, signal)),
       start,
       onApplied: () => this.#definitions.noteApplied(),
-      ...(altered !== null && { onMiss: missReporter({ config, warnings, altered }) }),
+      onMiss: (plans) => doubts.missed(plans),
       beforeCheckpoint: () => warnings.saveNew(target, signal),
       extraStatements: () => tables.takeUnsaved().map((table) => structures.keepStatement(table, applier.applied)),
       placeStatement: ({ schema, table }, place) => structures.placeStatement(schema, table, place, tracker.table(schema, table)),
@@ -398,6 +399,7 @@ class Syncer implements SyncUnit {
       tables,
       shards,
       definitions: this.#definitions,
+      doubts,
       shadowRows,
       places: structures.places,
       statements,

@@ -1,0 +1,85 @@
+/** Warnings for changes of rows that may not have had the effect that they had in the source. Cheap enough to call for every event. */
+
+import { quoteTable, type RowsEvent } from "@skein/mysql";
+import { type Scope, scopeOfTask } from "../compare/core/scope.ts";
+import type { SubtaskConfig } from "../config/subtask-config.ts";
+import { tableKind } from "../copy/core/row-rules.ts";
+import { dmErrors } from "../errors.ts";
+import type { ComparisonQueue } from "./core/altered-tables.ts";
+import { CopiedApart } from "./core/copied-apart.ts";
+import type { EventPlace } from "./core/log-order.ts";
+import type { TablePlan } from "./core/table-plan.ts";
+import { comparedKey, surplusKey } from "./row-guard.ts";
+import type { RowWarnings } from "./row-warnings.ts";
+import type { CopyWatermarks, Tables } from "./tables.ts";
+
+export interface RowDoubtsOptions {
+  readonly config: SubtaskConfig;
+  readonly warnings: RowWarnings;
+  /** Null if the tables are meant to differ. */
+  readonly altered: ComparisonQueue | null;
+  readonly copy: CopyWatermarks | null;
+  readonly tables: Pick<Tables, "isCopied" | "isWanted">;
+}
+
+export class RowDoubts {
+  readonly #options: RowDoubtsOptions;
+  readonly #scope: Scope;
+  readonly #apart: CopiedApart;
+
+  constructor(options: RowDoubtsOptions) {
+    this.#options = options;
+    this.#scope = scopeOfTask(options.config);
+    const copied = (options.copy?.tables ?? []).flatMap(({ schema, table }) => options.copy?.table(schema, table) ?? []);
+    this.#apart = new CopiedApart(copied.flatMap(({ definition, low }) => (definition === null ? [] : { definition, low })));
+  }
+
+  /** For every event, whether it is applied or not. A cascade is right only if all its tables' copies have it, or none has. */
+  read({ table: { schema, table }, action, foreignKeyChecks, hasCascades }: RowsEvent, { end, gtid }: EventPlace): void {
+    if (action === "insert" || !foreignKeyChecks || hasCascades === true) return;
+    const { tables } = this.#options;
+    for (const child of this.#apart.below(schema, table)) {
+      if (tables.isCopied(child.schema, child.name, end, gtid) === tables.isCopied(schema, table, end, gtid)) continue;
+      if (tables.isWanted(schema, table) && tables.isWanted(child.schema, child.name))
+        this.#warn(child.schema, child.name, `${quoteTable(schema, table)} cascades into it, and changed between the copies of the two`);
+    }
+  }
+
+  /** An update or delete by one of these plans, all for one table of the target, found no row. */
+  missed(plans: readonly TablePlan[]): void {
+    const [plan] = plans;
+    if (plan === undefined || this.#options.altered === null) return;
+    if (plans.some(({ sourceSchema, sourceTable }) => this.#scope.isFiltered(sourceSchema, sourceTable))) return;
+    this.#untilCompared(plan, "an update or delete did not find its row there");
+  }
+
+  /** The table's copy may already hold this change. */
+  replayed(plan: TablePlan, action: RowsEvent["action"]): void {
+    const cause = "it was changed during a copy that was not a snapshot";
+    if (plan.key === null && !plan.isSequence) this.#untilCompared(plan, `${cause}, and without a key the change may be applied twice`);
+    if (plan.cascades && action !== "insert")
+      this.#warn(plan.sourceSchema, plan.sourceTable, `${cause}, so the tables that cascades join to it may differ too`);
+  }
+
+  /** A change is left out because it precedes the table's copy. */
+  skipped(schema: string, table: string): void {
+    const definition = this.#options.copy?.table(schema, table)?.definition;
+    if (definition != null && tableKind(definition) === "merge")
+      this.#warn(schema, table, "it was written to while the parts of this MERGE table were copied");
+  }
+
+  #untilCompared({ sourceSchema: schema, sourceTable: name }: TablePlan, reason: string): void {
+    const { warnings, altered } = this.#options;
+    const route = this.#scope.route(schema, name);
+    const id = quoteTable(route.schema, route.table);
+    // Each further change would start the comparison again.
+    if (warnings.get(surplusKey(id)) !== null || dmErrors.comparedRowsDiffer.is(warnings.get(comparedKey(id)))) return;
+    warnings.raise(surplusKey(id), () => dmErrors.rowsInDoubt([id, reason]));
+    altered?.add([{ schema, name }], true);
+  }
+
+  #warn(schema: string, table: string, reason: string): void {
+    const name = quoteTable(schema, table);
+    this.#options.warnings.raise(`${name} ${reason}`, () => dmErrors.rowsInDoubt([name, reason]));
+  }
+}
