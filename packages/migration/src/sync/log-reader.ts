@@ -385,7 +385,7 @@ export class LogReader {
   }
 
   #changeRows(event: RowsEvent, number: number, transaction: Transaction, at: EventPlace, state: TableState): Promise<void> | null {
-    const { applier, guard, order, places, progress } = this.#options;
+    const { applier, guard, order, places, progress, doubts } = this.#options;
     const { action } = event;
     const { rows } = state;
     if (rows === null) return null;
@@ -411,16 +411,17 @@ export class LogReader {
     const plan = rows.plan.cascades && !hidesCascades && action !== "insert" ? { ...rows.plan, cascades: false } : rows.plan;
     const filter = isPartial && rows.filter !== null ? guardedFilter(plan, rows.filter) : rows.filter;
     const mayBeCopied = state.safeUntil !== null && order.wasLogged(at, state.safeUntil);
+    const mayBeApplied = mayBeCopied || guard.overlaps(at);
     let isEmpty = true;
     for (const run of rows.periodEnd === null ? [{ action, rows: changes }] : presentChanges({ action, rows: changes }, rows.periodEnd)) {
       if (run.rows.length === 0 || isIgnored(state, run.action)) continue;
       const kept = filter === null ? run.rows : keptRows(run.action, run.rows, filter);
       if (kept.length === 0) continue;
       isEmpty = false;
-      if (mayBeCopied) this.#options.doubts?.replayed(plan, run.action);
+      if (mayBeCopied) doubts?.replayed(plan, run.action);
+      else if (mayBeApplied) doubts?.overlapped(plan);
       progress.rows += run.action === "update" ? kept.length / 2 : kept.length;
       if (isPartial) {
-        const mayBeApplied = mayBeCopied || guard.overlaps(at);
         applier.addPartialRows(plan, partialChanges(plan, run.action, kept, { omittedColumns: event.omittedColumns, mayBeApplied }), facts);
       } else if (run.action === "update" && hasOwnColumns(plan)) applier.addPartialRows(plan, orderedUpdates(plan, kept), facts);
       else applier.addRows(run.action, plan, kept, facts);

@@ -62,6 +62,13 @@ describe.each([
     expect(await warningsOf({ ...config, filters })).toMatchObject([{ code: 36173 }]);
   });
 
+  test("a start in safe mode before changes to a table without a key is reported, unless its rows are found equal", async () => {
+    const copied = `${large("id INT, v INT")}; CREATE TABLE small (a INT)`;
+    const config = await prepare(...pair(), { copied, logged: "INSERT t VALUES (1, 1); INSERT small VALUES (1)" });
+    const warnings = await warningsOf({ ...config, syncer: { ...config.syncer, safeMode: true } });
+    expect(warnings).toMatchObject([{ detail: expect.stringMatching(/`t`.*applied twice/) }]);
+  });
+
   test("a row that a filter has left out is not missed", async () => {
     const logged = "INSERT t VALUES (1); CREATE TABLE pause (a INT); DELETE FROM t";
     const config = await prepare(...pair(), { copied: "CREATE TABLE t (a INT)", logged });

@@ -56,9 +56,14 @@ export class RowDoubts {
   /** The table's copy may already hold this change. */
   replayed(plan: TablePlan, action: RowsEvent["action"]): void {
     const cause = "it was changed during a copy that was not a snapshot";
-    if (plan.key === null && !plan.isSequence) this.#untilCompared(plan, `${cause}, and without a key the change may be applied twice`);
+    this.#mayBeDoubled(plan, cause);
     if (plan.cascades && action !== "insert")
       this.#warn(plan.sourceSchema, plan.sourceTable, `${cause}, so the tables that cascades join to it may differ too`);
+  }
+
+  /** The task was started in safe mode after this change was logged, as when the position of the target's rows is not known exactly. */
+  overlapped(plan: TablePlan): void {
+    this.#mayBeDoubled(plan, "the target may have had a change before the task started in safe mode");
   }
 
   /** A change is left out because it precedes the table's copy. */
@@ -66,6 +71,10 @@ export class RowDoubts {
     const definition = this.#options.copy?.table(schema, table)?.definition;
     if (definition != null && tableKind(definition) === "merge")
       this.#warn(schema, table, "it was written to while the parts of this MERGE table were copied");
+  }
+
+  #mayBeDoubled(plan: TablePlan, cause: string): void {
+    if (plan.key === null && !plan.isSequence) this.#untilCompared(plan, `${cause}, and without a key the change may be applied twice`);
   }
 
   #untilCompared({ sourceSchema: schema, sourceTable: name }: TablePlan, reason: string): void {
