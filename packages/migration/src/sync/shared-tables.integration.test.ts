@@ -265,7 +265,7 @@ test.each([
 
 test.each([
   ["", []],
-  ["ON DELETE CASCADE", [{ code: 36173 }]],
+  ["ON DELETE CASCADE", [{ code: 36173 }, { code: 36173, detail: expect.stringMatching(/`u`.*not a snapshot/) }]],
 ])("a foreign key '%s' is added although the copy has brought a newer parent", async (action, warnings) => {
   const config = await prepare(source, target, {
     copied: "CREATE TABLE u (id INT PRIMARY KEY); CREATE TABLE t (id INT PRIMARY KEY); INSERT u VALUES (1); INSERT t VALUES (1)",
