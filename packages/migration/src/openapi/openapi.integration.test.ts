@@ -24,7 +24,7 @@ beforeAll(async () => {
   const port = await freePort(world);
   address = `127.0.0.1:${port}`;
   base = `http://${address}`;
-  const master = await startTestMaster(world, { name: "m1", folder, address, flags: ["-openapi"] });
+  const master = await startTestMaster(world, { name: "m1", folder, address, flags: ["-openapi", "-max-sources-per-worker=2"] });
   cleanups.push(() => master.close());
   const workerPort = await freePort(world);
   const worker = await startWorker(
@@ -223,6 +223,34 @@ describe("a master's HTTP", () => {
     expect((await api("DELETE", "/tasks/oat")).status).toBe(204);
     expect((await api("DELETE", "/sources/oa-1?force=true")).status).toBe(204);
     expect((await api("GET", "/sources")).body).toEqual({ data: [], total: 0 });
+  });
+
+  test("starts one source of a task with options, and keeps the other", async () => {
+    const sources = [{ source_name: "one" }, { source_name: "two" }];
+    for (const each of sources) expect((await api("POST", "/sources", { source: { ...source(), ...each } })).status).toBe(201);
+    const table_migrate_rule = sources.map((each) => ({
+      source: { ...each, schema: "oadb", table: "*" },
+      target: { schema: each.source_name },
+    }));
+    const both = { ...task(), table_migrate_rule, source_config: { source_conf: sources } };
+    expect((await api("POST", "/tasks", { task: both })).text).toContain("check_result");
+    for (const options of [{ safe_mode_time_duration: "9s" }, { remove_meta: true }]) {
+      expect(await api("POST", "/tasks/oat/start", { source_name_list: ["one"], ...options })).toMatchObject({ status: 200 });
+      await expect
+        .poll(() => api("GET", "/tasks/oat/status"))
+        .toMatchObject({ body: { data: [{ stage: "Running" }, { stage: "Stopped" }] } });
+      await api("POST", "/tasks/oat/stop", { source_name_list: ["one"] });
+    }
+    expect((await api("DELETE", "/tasks/oat")).status).toBe(204);
+    for (const { source_name } of sources) await api("DELETE", `/sources/${source_name}`);
+  });
+
+  test.each([
+    [{ task_mode: "incremental", source_config: { source_conf: [{ source_name: "oa-1", binlog_pos: 900 }] } }, "binlog-name"],
+    [{ table_migrate_rule: [{ source: { source_name: "oa-1", schema: "oadb", table: "t" }, target: { table: "u" } }] }, "schema"],
+  ])("refuses half a setting: %j", async (half, missing) => {
+    const { body } = await api("POST", "/tasks/converters", { task: { ...task(), ...half } });
+    expect(body).toMatchObject({ error_msg: expect.stringContaining(missing) });
   });
 
   test("GET followed by PUT leaves a source unchanged", async () => {

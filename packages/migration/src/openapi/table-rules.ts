@@ -72,7 +72,7 @@ export function changeRules(shape: TaskShape, instance: InstanceShape, task: Api
   const filterNames = isNew ? [] : instance["filter-rules"].filter((name) => !before.filters.has(name));
   for (const [index, { source: from, target, binlog_filter_rule = [] }] of given.entries()) {
     const pattern = { "schema-pattern": from.schema, "table-pattern": from.table };
-    if (target !== undefined && (target.schema ?? "") !== "") {
+    if (target !== undefined && `${target.schema ?? ""}${target.table ?? ""}` !== "") {
       const name = `${source} ${index}`;
       const [present = ""] = sameTables(instance["route-rules"], shape.routes, from);
       shape.routes[name] = {

@@ -98,7 +98,7 @@ function changed(ground: TaskShape | null, task: ApiTask): TaskShape {
       source,
       seen?.source_config.source_conf.find((each) => each.source_name === name) ?? null,
     );
-    const hasMeta = meta["binlog-name"] !== "" || meta["binlog-gtid"] !== "";
+    const hasMeta = meta["binlog-name"] !== "" || meta["binlog-gtid"] !== "" || meta["binlog-pos"] !== 0;
     return changeRules(shape, { ...instance, meta: hasMeta ? meta : undefined }, task, present === undefined);
   });
   const each = <T extends object>(keys: Keys, blocks: Readonly<Record<string, T>>) =>

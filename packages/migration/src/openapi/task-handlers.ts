@@ -94,26 +94,22 @@ async function startTask(request: ApiRequest, context: ApiContext): Promise<unde
   const all = (await subtasks(context, name, [], request.signal)).map(({ source }) => source.sourceStatus?.source ?? "");
   const disabled = await disabledSources(context, sources.length === 0 ? all : sources, request.signal);
   if (disabled.length > 0) throw dmErrors.taskCannotStart([name, `source: ${disabled.join(",")} is not enabled`]);
-  if (startTime === "" && safeModeDuration === "" && request.body["remove_meta"] !== true) {
+  const removeMeta = request.body["remove_meta"] === true;
+  if (startTime === "" && safeModeDuration === "" && !removeMeta) {
     await ask(context, "OperateTask", { op: "Resume", name, sources }, request.signal);
     return undefined;
   }
-  // Another start point, or an empty one: the task is made again from its own configuration, and kept if that is refused.
+  // Another start point, or an empty one: the task is made again from its own configuration, and what does not start is kept as stopped.
   const present = await subtasks(context, name, [], request.signal);
   if (present.some(({ status }) => stagesOfRunning.has(status.stage)))
     throw dmErrors.openapiCommon([`task ${name} have running subtasks, please stop them first`]);
   await ask(context, "OperateTask", { op: "Delete", name }, request.signal);
   try {
-    await ask(
-      context,
-      "StartTask",
-      { task: yaml, sources, removeMeta: request.body["remove_meta"] === true, startTime, safeModeDuration },
-      request.signal,
-    );
-  } catch (error) {
-    if ((await taskYamls(context, request.signal)).has(name)) throw error;
-    await createStopped(context, yaml, request.signal);
-    throw error;
+    await ask(context, "StartTask", { task: yaml, sources, removeMeta, startTime, safeModeDuration }, request.signal);
+  } finally {
+    const left = (await taskYamls(context, request.signal)).get(name);
+    const leftCount = left === undefined ? 0 : taskFromYaml(left).source_config.source_conf.length;
+    if (leftCount < all.length) await createStopped(context, yaml, request.signal);
   }
   return undefined;
 }
