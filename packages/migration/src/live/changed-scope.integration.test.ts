@@ -53,6 +53,11 @@ test("a table that comes into a stopped task is added if it is empty in the targ
   await withSchemas("d");
   expect((await withSchemas("d", "fresh")).former, "an empty database is added too").toHaveLength(1);
 
+  await server.sql("TRUNCATE dm_meta.edit_used_scope; TRUNCATE dm_meta.edit_former_scope");
+  mode = "all";
+  await startWith("b");
+  expect(await startWith("b", "gone"), "it may have been renamed to a kept table").toEqual({ isAdding: true, codes: [] });
+
   await server.sql(`CREATE TABLE d.p (id INT PRIMARY KEY); CREATE TABLE d.c (id INT REFERENCES d.p (id) ON DELETE CASCADE);
     CREATE USER reader IDENTIFIED BY 'reader'; GRANT SELECT ON *.* TO reader`);
   await using reader = await connect(world, { ...task.from, user: "reader", password: new Secret("reader") }, signal);

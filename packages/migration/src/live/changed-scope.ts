@@ -4,9 +4,8 @@
  */
 import { type CodedError } from "@skein/base";
 import { dmErrors } from "../errors.ts";
-import { isSystemSchema } from "../filter/core/table-filter.ts";
 import { createMetaSchema, textOf } from "../target/core/meta-tables.ts";
-import { type Split, scopeText, splitTables, superseded } from "./core/scopes.ts";
+import { onlyNarrows, type Split, scopeText, splitTables, superseded } from "./core/scopes.ts";
 import { acceptScope, loadScopes, type SavedScope, saveScope } from "./saved-scopes.ts";
 import { hasCheckpoint, type Servers, surveyAdded, tablesOf } from "./survey.ts";
 
@@ -37,8 +36,9 @@ export async function settleScope(servers: Servers): Promise<ScopeChanges> {
   const unannounced = { ...split.added, filter: { ...split.added.filter, tableAllowed } };
   const hasRun = others.length > 0 && (await hasCheckpoint(servers, config.sourceId));
   const added = hasRun ? await tablesOf(servers, unannounced) : [];
-  const mayCopy = hasRun && former.length === 0 && added.length === 0;
-  if (added.length > 0 || (mayCopy && (await addsSchema(servers, split)) && (await obstacleTo(servers, split)) === null)) {
+  // An empty database is created by a copy, and a table that is gone by now may have taken the place of a kept one.
+  const mayAdd = hasRun && former.length === 0 && !others.every((scope) => onlyNarrows(scope, config));
+  if (added.length > 0 || (mayAdd && (await obstacleTo(servers, split)) === null)) {
     const obstacle = former.length > 0 ? "other tables are being added" : await obstacleTo(servers, split);
     if (obstacle !== null) {
       if (others.length === used.length) await saveScope(target, config, "used_scope", signal);
@@ -48,12 +48,6 @@ export async function settleScope(servers: Servers): Promise<ScopeChanges> {
   }
   await acceptScope(target, config, signal);
   return { former: await loadFormer(), warnings: [] };
-}
-
-/** Even an empty one is created by a copy. */
-async function addsSchema({ source, signal }: Servers, { added }: Split): Promise<boolean> {
-  const { rows } = await source.query("SHOW DATABASES", signal);
-  return rows.some(([name]) => name != null && !isSystemSchema(name) && added.filter.schemaAllowed(name));
 }
 
 /** Why the added tables cannot be copied now; null if they can. */

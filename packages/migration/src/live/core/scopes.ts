@@ -19,6 +19,22 @@ export function superseded<T extends Scope>(saved: readonly T[], present: Scope)
   return saved.slice(0, saved.findLastIndex((scope) => scopeText(scope) !== scopeText(present)) + 1);
 }
 
+/** True only if no table, whatever its name, can be added. */
+export function onlyNarrows(former: Scope, present: Scope): boolean {
+  const isWithin = (part: readonly unknown[], whole: readonly unknown[]) => {
+    const known = new Set(whole.map((each) => JSON.stringify(each)));
+    return part.every((each) => known.has(JSON.stringify(each)));
+  };
+  const [before, after] = [former.blockAllowList, present.blockAllowList];
+  // A list of what to ignore counts only without a list of what to take.
+  const narrows = (taken: "doDbs" | "doTables", ignored: "ignoreDbs" | "ignoreTables") =>
+    before[taken].length > 0
+      ? after[taken].length > 0 && isWithin(after[taken], before[taken])
+      : isWithin(before[ignored], after[taken].length > 0 ? [] : after[ignored]);
+  const hasSameRoutes = scopeText({ ...former, blockAllowList: after }) === scopeText(present);
+  return hasSameRoutes && narrows("doDbs", "ignoreDbs") && narrows("doTables", "ignoreTables");
+}
+
 export function splitTables(former: readonly Scope[], present: Scope): Split {
   const { filter, router } = selectionOf(present);
   const earlier = former.map(selectionOf);
