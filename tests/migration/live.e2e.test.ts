@@ -60,3 +60,23 @@ test("a throttled task writes nothing, and then ends exactly at --until", async 
   await expect.poll(() => cluster.subtask("held"), patience).toMatchObject({ stage: "Finished" });
   expect(await live.ids("held.a")).toEqual([1]);
 });
+
+test("a task whose progress is dropped does not start over, not even on a new worker", async () => {
+  const { from, to, must, why, cluster } = live;
+  await from.query("CREATE DATABASE tidy; CREATE TABLE tidy.a SELECT 1 id");
+  const file = await live.file("tidy", ["a"], { "meta-schema": "tidy_meta" });
+  await must("start-task", file);
+  await live.applied("tidy");
+  await to.query("DROP DATABASE tidy_meta");
+  await expect.poll(() => why("tidy"), patience).toContain("36189");
+  await cluster.workers[0]?.kill("SIGKILL");
+  cluster.workers[0]?.restart();
+  await expect.poll(() => live.dmctl("resume-task", "tidy"), patience).toContain("36189");
+  expect(await live.ids("tidy.a")).toEqual([1]);
+  await must("stop-task", "tidy");
+  await to.query("TRUNCATE tidy.a");
+  await must("start-task", "--remove-meta", file);
+  await live.applied("tidy");
+  expect(await live.ids("tidy.a")).toEqual([1]);
+  await must("stop-task", "tidy");
+});

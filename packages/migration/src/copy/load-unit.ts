@@ -29,6 +29,7 @@ import { type DataFile, type FileLoad, loadFile } from "./load-file.ts";
 import { claimOffsets, createCheckpointTable, type LoadedDump, openLoadedDump, removeOffsets, saveDump, wasLoaded } from "./loaded-dump.ts";
 import { type LoadedTable, prepareLoadedTables } from "./loaded-tables.ts";
 import { openDumpFolder } from "./open-dump-folder.ts";
+import { registerTargets } from "./register-targets.ts";
 import { explainDuplicate, finishTargetTable, linkForeignKeys, targetName } from "./structures.ts";
 import { tableDifferences } from "./table-differences.ts";
 
@@ -210,10 +211,8 @@ class LoadUnit implements Unit {
     const restarted = new Set(emptied.map(({ schema, table }) => `${schema}\0${table}`));
     await this.#warnOfInexactValues(target, planned, isOwnDump(dump.metadata.toString("utf8")), signal);
     const byTarget = Map.groupBy(tables.values(), ({ route }) => targetName(route));
-    const targets = [...byTarget.values()].flatMap((shards) =>
-      shards.slice(0, 1).map(({ route }) => store.registerTarget(route.schema, route.table)),
-    );
-    await saveAll(target, targets);
+    const places = planned.map(({ route, definition }) => ({ route, isFresh: filled.size === 0 && tableKind(definition) === "table" }));
+    await registerTargets({ world: this.#world, config, target, store }, places, signal);
     const isProtected = async ({ route }: LoadedTable) =>
       protectsShards(config) &&
       (byTarget.get(targetName(route))?.length !== 1 || (await store.otherSources(route.schema, route.table, signal)).length > 0);

@@ -1,13 +1,14 @@
 /** Which tables a copy has to do. The list grows while it runs, since the source may get new ones. */
+
 import type { Connection } from "@skein/mysql";
 import type { TableFilter } from "../filter/core/table-filter.ts";
 import { claimPlans } from "./copy-plans.ts";
 import type { CopyRun } from "./copy-run.ts";
 import { type CopyTableRow, saveAll } from "./copy-store.ts";
 import { whereOf } from "./core/extra-args.ts";
+import { registerTargets } from "./register-targets.ts";
 import { listTables, type SourceTable } from "./source.ts";
 import { sourceWork } from "./source-link.ts";
-import { targetName } from "./structures.ts";
 import { createEmptySchemas, forgetTable } from "./table-place.ts";
 
 /** Adds the tables that the run does not know yet, also to those `stored` in the target. Returns all that the source has now. */
@@ -32,17 +33,6 @@ export async function registerTables(
   const all = fresh.length > 0 ? await store.tables(signal) : stored;
   // The task may have been started again with fewer tables. Their progress stays, in case they return.
   const known = all.filter(({ schema, table }) => schema !== "" && filter.tableAllowed(schema, table));
-  // Reported before any row is written, including for tables started by an earlier worker.
-  const routes = new Map(
-    known.map(({ schema, table }) => {
-      const to = run.router.route(schema, table);
-      return [targetName(to), to];
-    }),
-  );
-  await saveAll(
-    target,
-    [...routes.values()].map((to) => store.registerTarget(to.schema, to.table)),
-  );
   const formerCount = run.tables.length;
   for (const row of known) {
     if (run.tables.some((table) => table.schema === row.schema && table.table === row.table)) continue;
@@ -65,6 +55,8 @@ export async function registerTables(
       readIn: null,
     });
   }
+  const places = run.tables.map(({ route, kind, row }) => ({ route, isFresh: kind === "table" && row.state === "waiting" }));
+  await registerTargets(run, places, signal);
   const planned = run.tables.slice(formerCount).map((of) => ({ ...of, of, hasRows: of.rows > 0 }));
   await claimPlans(target, planned, { where: whereOf(run.config), forget: ({ of }, hasMoved) => forgetTable(run, of, hasMoved) }, signal);
   return listed;

@@ -328,8 +328,15 @@ export const unitErrors = {
   ),
   startLost: syncUnit(
     36182,
-    (position: string) => `the target has lost the task's checkpoint, which was at ${position}, and the task file has no start position`,
+    (position: string) =>
+      `the target has lost the task's checkpoint, which had reached ${position}, and the task file has no start position`,
     "Please `stop-task`, set `meta` to the position at which the target's data ends, and `start-task`.",
+    { scope: "downstream", mayHeal: false, needsResume: false },
+  ),
+  progressLost: syncUnit(
+    36189,
+    (schema: string) => `the task's progress is gone from ${schema} in the target, and starting over would write old rows again`,
+    "If the migration is done, please `stop-task`. To start over, `stop-task`, empty the task's tables in the target (in `incremental` mode, set `meta` to where their data ends), and `start-task --remove-meta`.",
     { scope: "downstream", mayHeal: false, needsResume: false },
   ),
   otherSource: syncUnit(
@@ -433,6 +440,12 @@ export const unitErrors = {
     36174,
     (table: string, count: number, first: string) => `rows of ${table} differ in the target (${count} found), such as ${first}`,
     "Please run `validation repair --all-rows`, and read its plan: it also deletes rows that others wrote to the target. If the tables are meant to differ, set `compare-rows: false`.",
+    { level: "medium" },
+  ),
+  rowCountsDiffer: syncUnit(
+    36188,
+    (table: string, source: number, target: number) => `${table} has ${target} rows in the target, but ${source} in the source`,
+    "Please check that no other task or client writes to the table, then run `validation repair --all-rows`. If the tables are meant to differ, set `compare-rows: false`.",
     { level: "medium" },
   ),
   leftoverRows: syncUnit(

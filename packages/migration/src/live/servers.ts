@@ -1,9 +1,10 @@
 /** Connections of their own for questions to a task's servers, so that a blocked unit does not block them. */
 import type { World } from "@skein/base";
-import { type Connection, MysqlServerError, openConnection, quoteTable } from "@skein/mysql";
+import { type Connection, openConnection, quoteTable } from "@skein/mysql";
 import type { DbConfig, SubtaskConfig } from "../config/subtask-config.ts";
 import { endpointOf } from "../endpoint.ts";
 import { textLiteral } from "../target/core/meta-tables.ts";
+import { refusalIn } from "../target/target-errors.ts";
 
 export const connect = (world: World, server: DbConfig, signal: AbortSignal): Promise<Connection> =>
   openConnection(world, endpointOf(server), { mode: "text", signal });
@@ -16,7 +17,7 @@ export async function rowsIfThere(connection: Pick<Connection, "query">, sql: st
   try {
     return (await connection.query(sql, signal)).rows.map((row) => row.map((value) => value ?? ""));
   } catch (error) {
-    if (error instanceof MysqlServerError && [1049, 1109, 1146].includes(error.errno)) return null;
+    if ([1049, 1109, 1146].includes(refusalIn(error)?.errno ?? 0)) return null;
     throw error;
   }
 }

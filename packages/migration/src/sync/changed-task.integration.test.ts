@@ -199,3 +199,18 @@ test.each([
   expect(warnings.map(({ code }) => code)).toEqual(codes);
   expect(await mysql8.sql("SELECT id FROM d.t")).toHaveLength(codes.length);
 });
+
+test("a copy and a load store a warning for a table that had rows, which ends when all rows are equal", async () => {
+  const copied = "CREATE TABLE t (k INT PRIMARY KEY) SELECT 1 k; CREATE TABLE u LIKE t";
+  const config = await prepare(mariadb, other, { prepared: copied, copied, logged: "DO 0" });
+  expect(await doubtsOf(config)).toMatchObject([{ code: 26113, detail: expect.stringContaining("`t`") }]);
+  expect(await warningsOf(config)).toEqual([]);
+  await dumpAndLoad(mariadb, other, copied, copied);
+  expect(await doubtsOf(testSubtask(mariadb, other))).toMatchObject([{ code: 26113 }]);
+});
+
+test("after a full task, warns of tables that it left out", async () => {
+  const config = await prepare(mariadb, other, { copied: twoRows, logged: "CREATE TABLE late LIKE t" });
+  await other.sql("DELETE FROM dm_meta.task_copy_table WHERE cp_table = 't'");
+  expect(await doubtsOf(config)).toMatchObject([{ code: 36173, detail: expect.stringMatching(/`t`.*only later changes/) }]);
+});

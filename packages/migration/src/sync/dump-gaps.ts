@@ -1,4 +1,4 @@
-/** What replication cannot make up for after a load. Only now is the source at hand to be compared with the dump. */
+/** What replication cannot make up for after a load, or after a copy that was made with another task file. */
 import { type Connection, type Position, quoteTable } from "@skein/mysql";
 import { listTables } from "../copy/source.ts";
 import { dmErrors } from "../errors.ts";
@@ -21,7 +21,7 @@ export interface DumpGapFacts {
 }
 
 export async function warnOfDumpGaps(facts: DumpGapFacts, signal: AbortSignal): Promise<void> {
-  const reason = "the dump lacks it, so it gets only later changes";
+  const reason = "the copy or the dump lacks it, so it gets only later changes";
   for (const table of await undumpedTables(facts, signal))
     facts.warnings.raise(`${table} ${reason}`, () => dmErrors.rowsInDoubt([table, reason]));
 }

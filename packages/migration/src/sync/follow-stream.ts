@@ -1,8 +1,10 @@
 /** Runs the reader, and everything that watches beside it, until the stream ends or has to start again. */
+
 import { type Logger, TaskGroup, type World } from "@skein/base";
 import { type Position, quoteTable } from "@skein/mysql";
 import { dmErrors } from "../errors.ts";
 import type { SourceShards } from "../shard/source-shards.ts";
+import { comparedKey } from "../target/row-warning-store.ts";
 import type { Target } from "../target/target.ts";
 import type { Applier } from "./applier.ts";
 import type { ComparisonQueue } from "./core/altered-tables.ts";
@@ -10,7 +12,6 @@ import type { LogOrder } from "./core/log-order.ts";
 import type { LogReader } from "./log-reader.ts";
 import { lookRegularly } from "./look-regularly.ts";
 import type { Progress } from "./progress.ts";
-import { comparedKey } from "./row-guard.ts";
 import type { RowWarnings } from "./row-warnings.ts";
 import type { Statements } from "./statements.ts";
 import type { Tables } from "./tables.ts";

@@ -14,13 +14,13 @@ import { cascadeRisks, columnRisks } from "../check/core/value-risks.ts";
 import { dmErrors } from "../errors.ts";
 import { hasRows } from "../live/servers.ts";
 import { bytesOf } from "../target/core/meta-tables.ts";
+import { comparedKey } from "../target/row-warning-store.ts";
 import { isCascading } from "./core/foreign-key-roles.ts";
 import { reusesColumnName } from "./core/reused-names.ts";
 import { mayBeComputedDifferently, mayBeMisread } from "./core/unportable-defaults.ts";
 import type { PlaceName } from "./core/written-statement.ts";
 import type { DdlHandlerOptions } from "./ddl-options.ts";
 import type { LoggedDdl } from "./logged-ddl.ts";
-import { comparedKey } from "./row-guard.ts";
 import { commentVersion } from "./server-defaults.ts";
 import type { TimeZones } from "./time-zones.ts";
 

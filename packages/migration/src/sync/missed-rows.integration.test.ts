@@ -1,6 +1,8 @@
 /** Updates and deletes find their rows in the target, or the task says that they did not. */
+
 import { type DatabaseServer, startMariadb, startMysql } from "@skein/servers";
 import { afterAll, beforeAll, describe, expect, test } from "vitest";
+import { largeTable } from "./testing/corner-histories.ts";
 import { prepare, warningsOf } from "./testing/history.ts";
 import { expectEqual, world } from "./testing/running-unit.ts";
 
@@ -17,22 +19,19 @@ describe.each([
   ["to MySQL", () => [mariadb, mysql] as const],
   ["to MariaDB", () => [mysql, mariadb] as const],
 ])("%s", (_name, pair) => {
-  /** Row 22,000 is in no first sample, and without a key the table is too large to be compared at all. */
-  const large = (columns: string) => `CREATE TABLE t (${columns});
-    INSERT t (id, v) WITH RECURSIVE n (i) AS (SELECT 0 UNION SELECT i + 1 FROM n WHERE i < 159) SELECT a.i * 160 + b.i, 0 FROM n a, n b`;
   const codesAfter = async (columns: string, damage: string, logged: string) => {
-    const config = await prepare(...pair(), { copied: large(columns), logged });
+    const config = await prepare(...pair(), { copied: largeTable(columns), logged });
     await pair()[1].sql(damage);
     return (await warningsOf(config)).map(({ code }) => code);
   };
 
   test.each([
-    "UPDATE t SET v = 1 WHERE id = 22000",
-    "DELETE FROM t WHERE id = 22000",
-    "UPDATE t SET v = 1 WHERE id BETWEEN 22000 AND 22100",
-  ])("without a key, %s warns only if it misses a row", async (logged) => {
+    ["UPDATE t SET v = 1 WHERE id = 22000", [36173]],
+    ["DELETE FROM t WHERE id = 22000", [36173, 36188]],
+    ["UPDATE t SET v = 1 WHERE id BETWEEN 22000 AND 22100", [36173, 36188]],
+  ])("without a key, %s warns only if it misses a row", async (logged, codes) => {
     expect(await codesAfter("id INT, v INT", "DO 0", logged)).toEqual([]);
-    expect(await codesAfter("id INT, v INT", "UPDATE d.t SET v = 9 WHERE id = 22000", logged)).toEqual([36173]);
+    expect(await codesAfter("id INT, v INT", "UPDATE d.t SET v = 9 WHERE id = 22000", logged)).toEqual(codes);
   });
 
   test.each([
@@ -45,7 +44,7 @@ describe.each([
 
   test("a child that one statement deletes together with its parent is not missed, and can come back", async () => {
     const copied = `CREATE TABLE p (id INT PRIMARY KEY); INSERT p VALUES (0), (1), (2);
-      ${large("id INT, v INT, FOREIGN KEY (v) REFERENCES p (id) ON DELETE CASCADE")}; INSERT t VALUES (1, 1), (2, 1), (3, 2)`;
+      ${largeTable("id INT, v INT, FOREIGN KEY (v) REFERENCES p (id) ON DELETE CASCADE")}; INSERT t VALUES (1, 1), (2, 1), (3, 2)`;
     const logged = `BEGIN; DELETE p, t FROM p JOIN t ON t.v = p.id WHERE p.id = 1; DELETE p, t FROM p LEFT JOIN t ON t.v = p.id WHERE p.id > 0;
       INSERT p VALUES (1), (2); INSERT t VALUES (1, 1), (2, 1), (3, 2); COMMIT`;
     expect(await warningsOf(await prepare(...pair(), { copied, logged }))).toEqual([]);
@@ -63,7 +62,7 @@ describe.each([
   });
 
   test("a start in safe mode before changes to a table without a key is reported, unless its rows are found equal", async () => {
-    const copied = `${large("id INT, v INT")}; CREATE TABLE small (a INT)`;
+    const copied = `${largeTable("id INT, v INT")}; CREATE TABLE small (a INT)`;
     const config = await prepare(...pair(), { copied, logged: "INSERT t VALUES (1, 1); INSERT small VALUES (1)" });
     const warnings = await warningsOf({ ...config, syncer: { ...config.syncer, safeMode: true } });
     expect(warnings).toMatchObject([{ detail: expect.stringMatching(/`t`.*applied twice/) }]);

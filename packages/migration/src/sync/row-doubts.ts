@@ -5,11 +5,11 @@ import { type Scope, scopeOfTask } from "../compare/core/scope.ts";
 import type { SubtaskConfig } from "../config/subtask-config.ts";
 import { tableKind } from "../copy/core/row-rules.ts";
 import { dmErrors } from "../errors.ts";
+import { comparedKey, surplusKey } from "../target/row-warning-store.ts";
 import type { ComparisonQueue } from "./core/altered-tables.ts";
 import { CopiedApart } from "./core/copied-apart.ts";
 import type { EventPlace } from "./core/log-order.ts";
 import type { TablePlan } from "./core/table-plan.ts";
-import { comparedKey, surplusKey } from "./row-guard.ts";
 import type { RowWarnings } from "./row-warnings.ts";
 import type { CopyWatermarks, Tables } from "./tables.ts";
 

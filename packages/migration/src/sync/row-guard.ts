@@ -16,12 +16,14 @@ import { SampleWindow } from "../compare/core/sample-window.ts";
 import { type Scope, scopeOfTask } from "../compare/core/scope.ts";
 import { type Confirmed, LiveComparison } from "../compare/live-comparison.ts";
 import { isSmall } from "../compare/row-comparer.ts";
+import { countRows, type RowCounts } from "../compare/row-counts.ts";
 import { createServers, type Servers } from "../compare/servers.ts";
 import { settle } from "../compare/task-comparison.ts";
 import type { SubtaskConfig } from "../config/subtask-config.ts";
 import { dmErrors, isServerFault } from "../errors.ts";
 import type { Router } from "../filter/core/router.ts";
 import type { TaskSubtasks } from "../shard/key-collisions.ts";
+import { comparedKey, surplusKey } from "../target/row-warning-store.ts";
 import type { Target } from "../target/target.ts";
 import type { AlteredTable, ComparisonQueue } from "./core/altered-tables.ts";
 import { mayHaveOthersRows } from "./others-rows.ts";
@@ -50,6 +52,8 @@ interface Turns {
   readonly window: SampleWindow;
   /** By the window's turn. An operator who has cleared a warning is not told the same again. */
   readonly reported: Map<number, string>;
+  /** How many more rows the target had at the last count. */
+  surplus: number;
 }
 
 const gently = { keysOnly: false, lookupKeysMax: 500, lanes: 1, scanRestFactor: 0 };
@@ -66,11 +70,7 @@ const appliedPollMs = 20;
 const retryMs = 5000;
 const triesMax = 3;
 
-/** Of the warning that a comparison of the target's table replaces, or withdraws if all rows are equal. */
-export const comparedKey = (id: string): string => `${id} compared`;
-
-/** The same for a warning that the target may have too many rows. A comparison that has to ignore such rows leaves it. */
-export const surplusKey = (id: string): string => `${id} surplus`;
+const countedKey = (id: string): string => `${id} counted`;
 
 export class RowGuard {
   readonly #options: RowGuardOptions;
@@ -153,7 +153,10 @@ export class RowGuard {
       const sample = isWhole ? undefined : isRebuilt ? new SampleWindow({ hasAllKeys: true }) : this.#turnsOf(id).window;
       // One statement over a large table would keep the source's schema changes waiting, and every query behind them.
       const finding = isWhole || canBeSampled(table) ? await this.#compare(servers, pairing, sample, signal) : "unknown";
+      const isToCount = finding === "unknown" && sample?.turn === 0 && this.#options.warnings.get(comparedKey(id)) === null;
+      const counts = isToCount ? await this.#count(servers, pairing, signal) : null;
       await this.#caughtUp(servers, signal);
+      if (counts !== null && marks.every((mark) => this.#options.altered.isCurrent(mark))) await this.#reportCounts(id, counts, signal);
       this.#failures.delete(id);
       return finding;
     } catch (error) {
@@ -184,10 +187,27 @@ export class RowGuard {
     return dmErrors.comparedRowsDiffer([pairing.id, confirmed.length, describeDifference(first.table, first.difference)]);
   }
 
+  /** Null if the counts prove nothing. */
+  async #count(servers: Servers, pairing: Pairing, signal: AbortSignal): Promise<RowCounts | null> {
+    const scope = this.#scope((id) => id === pairing.id);
+    const caughtUp = () => this.#caughtUp(servers, signal);
+    const sharesTarget = await mayHaveOthersRows(this.#options, pairing, signal);
+    return await countRows({ world: this.#options.world, servers, scope, sharesTarget, caughtUp }, pairing, signal);
+  }
+
+  async #reportCounts(id: string, { source, target }: RowCounts, signal: AbortSignal): Promise<void> {
+    const { warnings } = this.#options;
+    const turns = this.#turnsOf(id);
+    if (source === target) warnings.withdraw(countedKey(id));
+    else if (turns.surplus !== target - source) warnings.raise(countedKey(id), () => dmErrors.rowCountsDiffer([id, source, target]));
+    turns.surplus = target - source;
+    await warnings.saveNew(this.#options.target, signal);
+  }
+
   /** A warning is in the target before any checkpoint lacks the mark. */
   async #report(id: string, finding: Finding, signal: AbortSignal): Promise<void> {
     const { warnings, target } = this.#options;
-    if (finding === "equal") warnings.withdraw(surplusKey(id));
+    if (finding === "equal") for (const key of [surplusKey(id), countedKey(id)]) warnings.withdraw(key);
     if (finding === "equal" || finding === "included") {
       this.#turns.delete(id);
       return warnings.withdraw(comparedKey(id));
@@ -202,7 +222,7 @@ export class RowGuard {
   }
 
   #turnsOf(id: string): Turns {
-    const turns = this.#turns.get(id) ?? { window: new SampleWindow(), reported: new Map() };
+    const turns = this.#turns.get(id) ?? { window: new SampleWindow(), reported: new Map(), surplus: 0 };
     this.#turns.set(id, turns);
     return turns;
   }

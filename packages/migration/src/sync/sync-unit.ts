@@ -87,6 +87,8 @@ export interface SyncUnitOptions {
   readonly copy: CopyWatermarks | null;
   /** Called once the start time is checkpointed and safe mode has begun, so that later runs do not repeat either. */
   readonly flagsUsed?: () => Promise<void>;
+  /** Called once the position at which it starts is checkpointed. */
+  readonly onStarted?: (position: string) => void;
 }
 
 export interface SyncUnit extends Unit {
@@ -258,7 +260,7 @@ class Syncer implements SyncUnit {
       signal,
     );
     const { filter, router } = this.#selection();
-    await checkEarlierCopy(
+    const earlierCopy = await checkEarlierCopy(
       { config, order, flavor, options: startOptions, copy, stored: stored.global, target, filter, start, warnings },
       signal,
     );
@@ -299,8 +301,8 @@ class Syncer implements SyncUnit {
       isMariadb: flavor === "mariadb",
     });
     const history = new LogHistory(world, endpoint, () => this.#source.get(signal), this.#options.relay);
-    if (config.mode === "load&sync" && copy !== null && stored.global === null)
-      await warnOfDumpGaps({ source, history, filter, copy, start, warnings }, signal);
+    const loaded = config.mode === "load&sync" && stored.global === null ? copy : earlierCopy;
+    if (loaded !== null) await warnOfDumpGaps({ source, history, filter, copy: loaded, start, warnings }, signal);
     const position = () => this.#reader?.position ?? start;
     const pending = new PendingAlters({ history, flavor, sourceVersion: defaults.version, position });
     const operators = this.#operators;
@@ -418,6 +420,7 @@ class Syncer implements SyncUnit {
     const removed = [...stored.tables, ...(copy?.tables ?? [])].filter(({ schema, table }) => !ofTask.tableAllowed(schema, table));
     const clearing = isAnew ? [store.clearStatement(), ...(shards === null ? [] : [shards.holdsStatement()])] : [];
     await applier.flush([...clearing, ...structures.outdateStatements(removed, start)]);
+    this.#options.onStarted?.(formatPosition(start));
     if (isAnew || durationMs !== null) await this.#options.flagsUsed?.();
     log.info("replication starts", { position: formatPosition(start), safeMode: guard.isSafe });
     const reader = this.#reader;

@@ -15,6 +15,12 @@ export interface StoredWarning {
   readonly warning: CodedError;
 }
 
+/** Of the warning that a comparison of the target's table replaces, or withdraws if all rows are equal. */
+export const comparedKey = (id: string): string => `${id} compared`;
+
+/** The same for a warning that the target may have too many rows. A comparison that has to ignore such rows leaves it. */
+export const surplusKey = (id: string): string => `${id} surplus`;
+
 type Queries = Pick<Pool, "query">;
 
 const rowWarningTable = ({ metaSchema, name }: WarningPlace): string => metaTable(metaSchema, name, "row_warning");

@@ -23,6 +23,7 @@ export const prefixes = {
   origin: "/dm-master/task-origin/",
   streamId: "/dm-worker/stream-id/",
   finished: "/dm-worker/finished/",
+  reached: "/dm-worker/reached/",
   taskTemplate: "/dm-master/openapi-task-template/",
   v1Import: "/dm-master/v1-import/",
   leader: "/dm-master/leader/",
@@ -49,6 +50,7 @@ export const keys = {
   origin: (source: string, task: string) => hexKey(prefixes.origin, source, task),
   streamId: (source: string, task: string) => hexKey(prefixes.streamId, source, task),
   finished: (source: string, task: string) => hexKey(prefixes.finished, source, task),
+  reached: (source: string, task: string) => hexKey(prefixes.reached, source, task),
   /** All subtasks, stages, or server ids of streams, of one source. */
   subtasksOf: (source: string) => hexPrefix(prefixes.subtask, source),
   stagesOf: (source: string) => hexPrefix(prefixes.stage, source),

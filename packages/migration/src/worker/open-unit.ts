@@ -1,6 +1,6 @@
 /** The units of this build, as a worker opens them. */
 
-import { MysqlServerError, openConnection, quoteTable, quoteText } from "@skein/mysql";
+import { MysqlServerError, openConnection, quoteIdentifier, quoteTable, quoteText } from "@skein/mysql";
 import { loadCopyState } from "../copy/copy-store.ts";
 import { createCopyUnit } from "../copy/copy-unit.ts";
 import { createDumpUnit } from "../copy/dump-unit.ts";
@@ -34,7 +34,6 @@ export const openUnit: OpenUnit = async (step: StepKind, context: UnitContext) =
 
 async function openSync(context: UnitContext, supervisor: Supervisor): Promise<Unit & SyncControl> {
   const { world, worker, signal, subtasks } = context;
-  await refuseLostStart(context);
   const config = { ...context.config, serverId: await context.streamId() };
   const start = { ...context.start, startTime: "", safeModeDurationMs: null };
   const replication = await openReplication(
@@ -69,24 +68,29 @@ async function openSync(context: UnitContext, supervisor: Supervisor): Promise<U
   return Object.assign(supervisor.supervise(replication), control);
 }
 
-/** Without its checkpoint, such a task would start again at the source's end. */
-async function refuseLostStart(context: UnitContext): Promise<void> {
+/** A target that has only lost its last commits still knows the source, and its records still fit its rows. */
+async function refuseLostProgress(context: UnitContext): Promise<void> {
   const { config, start, formerCheckpoint = "" } = context;
-  const hasStart = config.mode !== "incremental" || start.startTime !== "" || hasStartPosition(config);
-  if (!hasStart && formerCheckpoint !== "" && !(await hasCheckpoint(context))) throw dmErrors.startLost([formerCheckpoint]);
+  if (formerCheckpoint === "" || (await hasCheckpoint(context))) return;
+  // Such a task would start again at the source's end.
+  if (config.mode === "incremental" && start.startTime === "" && !hasStartPosition(config)) throw dmErrors.startLost([formerCheckpoint]);
+  if (!(await hasRecord(context, "fence", "TRUE"))) throw dmErrors.progressLost([quoteIdentifier(config.metaSchema)]);
 }
 
 /** Where a run begins: with Sync when that has left a checkpoint in the target. */
 export const firstStep: FirstStep = async (steps, context) => {
+  await refuseLostProgress(context);
   const sync = steps.indexOf("sync");
   return sync > 0 && (await hasCheckpoint(context)) ? sync : 0;
 };
 
-async function hasCheckpoint({ world, config, signal }: UnitContext): Promise<boolean> {
+const hasCheckpoint = (context: UnitContext) => hasRecord(context, "syncer_checkpoint", "is_global = 1");
+
+async function hasRecord({ world, config, signal }: UnitContext, suffix: string, condition: string): Promise<boolean> {
   try {
     await using connection = await openConnection(world, endpointOf(config.to), { mode: "text", signal });
-    const table = quoteTable(config.metaSchema, `${config.name}_syncer_checkpoint`);
-    const { rows } = await connection.query(`SELECT 1 FROM ${table} WHERE id = ${quoteText(config.sourceId)} AND is_global = 1`, signal);
+    const table = quoteTable(config.metaSchema, `${config.name}_${suffix}`);
+    const { rows } = await connection.query(`SELECT 1 FROM ${table} WHERE id = ${quoteText(config.sourceId)} AND ${condition}`, signal);
     return rows.length > 0;
   } catch (error) {
     signal.throwIfAborted();

@@ -15,7 +15,7 @@ import { type CliArgsValue, encode, keys, prefixes, type StageValue } from "../w
 import { type Stage, type SubTaskStatusMessage, stageNumbers, stageOf } from "../wire/messages.ts";
 import { decideResume, initialResumeState, type ResumeState } from "./core/auto-resume.ts";
 import { createStreamIds, type StreamIds } from "./stream-ids.ts";
-import { type Finish, Subtask } from "./subtask.ts";
+import { type Finish, type RunConfig, Subtask } from "./subtask.ts";
 import type { UnitContext, Units } from "./unit-context.ts";
 
 export interface SourceWorkerOptions {
@@ -47,9 +47,9 @@ interface Entry {
   known: RunConfig | null;
 }
 
-interface RunConfig {
-  readonly config: SubtaskConfig;
-  readonly start: StartOptions;
+interface ReachedValue {
+  readonly start: number;
+  readonly position: string;
 }
 
 interface FinishValue {
@@ -245,6 +245,7 @@ export class SourceWorker implements AsyncDisposable {
         if (entry.known !== null) entry.known = { ...entry.known, start: startOptions(null) };
         await store.delete({ key: keys.cliArgs(task, source.sourceId) });
       },
+      onReached: (position) => void this.#saveReached(task, { start: startId, position }),
       streamIds: this.#streamIds,
       relay: this.#options.relay,
       subtasks: () => this.#readSubtasks(task),
@@ -265,7 +266,7 @@ export class SourceWorker implements AsyncDisposable {
 
   /** Without a master, an automatically resumed subtask follows its last instructions. */
   async #loadConfig(entry: Entry): Promise<RunConfig> {
-    const reading = this.#readConfig(entry.subtask.name).then((read) => {
+    const reading = this.#readConfig(entry.subtask.name, entry.startId).then((read) => {
       entry.known = read;
       return read;
     });
@@ -287,20 +288,23 @@ export class SourceWorker implements AsyncDisposable {
     }
   }
 
-  async #readConfig(task: string): Promise<RunConfig> {
+  async #readConfig(task: string, startId: number): Promise<RunConfig> {
     const { store, source, readSubtask, startOptions } = this.#options;
-    const [stored, item, args, origin, streamIds] = await Promise.all([
+    const [stored, item, args, origin, reached, streamIds] = await Promise.all([
       store.get(keys.source(source.sourceId)),
       store.get(keys.subtask(source.sourceId, task)),
       store.get(keys.cliArgs(task, source.sourceId)),
       store.get(keys.origin(source.sourceId, task)),
+      store.get(keys.reached(source.sourceId, task)),
       store.range({ prefix: keys.streamIdsOf(source.sourceId) }),
     ]);
     if (item === null) throw dmErrors.subtaskMissing([task]);
     this.#streamIds.learn(streamIds.items);
     // `operate-source update` changes the address while the source stays bound.
     const { from } = stored === null ? source : sourceFromToml(textOf(stored));
+    const former = reached === null ? null : (JSON.parse(textOf(reached)) as ReachedValue);
     return {
+      reached: former?.start === startId ? former.position : "",
       config: readSubtask(textOf(item), { ...source, from }),
       start: {
         ...startOptions(args === null ? null : (JSON.parse(textOf(args)) as CliArgsValue)),
@@ -320,6 +324,11 @@ export class SourceWorker implements AsyncDisposable {
     // A task that is removed meanwhile must leave nothing behind.
     const exists = { key: keys.subtask(this.sourceId, task), target: "version", is: ">", value: 0 } as const;
     return this.#save(keys.streamId(this.sourceId, task), String(id), [exists]);
+  }
+
+  #saveReached(task: string, value: ReachedValue): Promise<void> {
+    const isSameStart = { key: keys.stage(this.sourceId, task), target: "createRevision", is: "=", value: value.start } as const;
+    return this.#save(keys.reached(this.sourceId, task), JSON.stringify(value), [isSameStart]);
   }
 
   #finish(task: string, start: number): Finish {

@@ -18,6 +18,13 @@ import { subtaskStatus } from "./status.ts";
 import type { StreamIds } from "./stream-ids.ts";
 import type { SyncControl, UnitContext, Units } from "./unit-context.ts";
 
+export interface RunConfig {
+  readonly config: SubtaskConfig;
+  readonly start: StartOptions;
+  /** What `onReached` has kept; "" if nothing. */
+  readonly reached: string;
+}
+
 export interface SubtaskOptions {
   readonly world: World;
   readonly name: string;
@@ -26,7 +33,9 @@ export interface SubtaskOptions {
   readonly worker: string;
   readonly units: Units;
   /** Read on every run, so that a resume picks up changes. */
-  readonly loadConfig: () => Promise<{ readonly config: SubtaskConfig; readonly start: StartOptions }>;
+  readonly loadConfig: () => Promise<RunConfig>;
+  /** Keeps the first checkpoint outside the target, so that any worker notices if the target loses it. */
+  readonly onReached: (position: string) => void;
   /** Whose files a load reads: taken before it starts (throws 34017 when another worker holds them), left when all is loaded. */
   readonly loadFiles: { take(): Promise<void>; leave(): Promise<void> };
   /** The last status of a task without replication, kept once it has finished so that no worker runs it again. */
@@ -151,8 +160,9 @@ export class Subtask {
   async #work(run: { readonly controller: AbortController; readonly isStopAsked: boolean }, earlier: readonly CodedError[]): Promise<void> {
     const signal = run.controller.signal;
     try {
-      const { config, start } = await unlessAborted(this.#options.loadConfig(), signal);
+      const { config, start, reached } = await unlessAborted(this.#options.loadConfig(), signal);
       this.#config = config;
+      this.#checkpoint ||= reached;
       this.#waitOnStopMs = start.waitTimeOnStopMs;
       this.#steps = stepsOf(config.mode);
       const endsByItself = this.#steps.every(hasEnd);
@@ -204,6 +214,10 @@ export class Subtask {
       signal,
       flagsUsed: () => unlessAborted(flagsUsed(), signal),
       formerCheckpoint: this.#checkpoint,
+      onStarted: (position) => {
+        if (this.#checkpoint === "") this.#options.onReached(position);
+        this.#checkpoint = position;
+      },
       relay: this.#options.relay,
       subtasks: this.#options.subtasks,
       streamId: () => streamIds.take(config, signal),

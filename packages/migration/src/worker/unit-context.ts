@@ -13,8 +13,10 @@ export interface UnitContext {
   readonly start: StartOptions;
   /** Tells this start of the task from earlier and later ones with the same name. */
   readonly startId?: number | undefined;
-  /** Where replication was when it last ran on this worker; "" if it did not. */
+  /** A checkpoint that replication has had since `start-task`; "" if none. */
   readonly formerCheckpoint?: string;
+  /** Call once the position at which replication starts is checkpointed. */
+  readonly onStarted?: (position: string) => void;
   /** The source's relay log on this worker, if one is running. */
   readonly relay?: (() => Relay | null) | undefined;
   /** The task's other sources are asked about duplicate keys in merged tables. */

@@ -140,8 +140,11 @@ async function importConfigs(context: CommandContext): Promise<void> {
   }
   context.print("start creating tasks\n");
   for (const [at, path] of tasks.entries()) {
-    tolerate(await context.call("StartTask", { task: await read(path), file: path }), `task config ${path}`);
+    const answer = await context.call("StartTask", { task: await read(path), file: path });
+    tolerate(answer, `task config ${path}`);
     context.print(`  ${at + 1}/${tasks.length} ${path}\n`);
+    const { checkResult } = answer;
+    if (typeof checkResult === "string" && checkResult.includes('"warn"')) context.print(`${checkResult}\n`);
   }
 
   const relayFile = `${folder}/relay_workers.json`;

@@ -217,6 +217,7 @@ export function step(state: SchedulerState, event: SchedulerEvent): Decision {
           keys.validatorStage(source, event.task),
           keys.streamId(source, event.task),
           keys.finished(source, event.task),
+          keys.reached(source, event.task),
         ])
           operations.push({ op: "delete", select: { key } });
       }

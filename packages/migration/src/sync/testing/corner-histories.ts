@@ -227,3 +227,7 @@ export const betweenFamilies: Record<string, History> = {
     logged: "ALTER TABLE t ADD j JSON, ADD l JSON NOT NULL DEFAULT ('[]'); ALTER TABLE e ADD j JSON NOT NULL, MODIFY v ENUM('2','1')",
   },
 };
+
+/** 25,600 rows. Row 22,000 is in no first sample, and without a key the table is only counted. */
+export const largeTable = (columns: string) => `CREATE TABLE t (${columns});
+  INSERT t (id, v) WITH RECURSIVE n (i) AS (SELECT 0 UNION SELECT i + 1 FROM n WHERE i < 159) SELECT a.i * 160 + b.i, 0 FROM n a, n b`;

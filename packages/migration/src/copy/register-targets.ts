@@ -1,0 +1,34 @@
+/** Before its first row, a copy or load records which of the target's tables it fills, so that the task's other sources know. */
+import { quoteTable } from "@skein/mysql";
+import { dmErrors } from "../errors.ts";
+import type { Route } from "../filter/core/router.ts";
+import { hasRows } from "../live/servers.ts";
+import { storeWarning, surplusKey } from "../target/row-warning-store.ts";
+import type { CopyRun } from "./copy-run.ts";
+import { saveAll } from "./copy-store.ts";
+import { targetName } from "./structures.ts";
+
+/**
+ * Warns of rows that a table had before the task came to it. The precheck does too, but it may have run long ago, or through a route that
+ * shows no warnings. `isFresh`: a plain table that this source has not written to.
+ */
+export async function registerTargets(
+  run: Pick<CopyRun, "world" | "config" | "target" | "store">,
+  tables: readonly { readonly route: Route; readonly isFresh: boolean }[],
+  signal: AbortSignal,
+): Promise<void> {
+  const { target, store } = run;
+  const routes = new Map(tables.map(({ route }) => [targetName(route), route]));
+  const begun = new Set(tables.flatMap(({ route, isFresh }) => (isFresh ? [] : targetName(route))));
+  for (const [place, { schema, table }] of routes) {
+    if (begun.has(place) || !(await hasRows({ query: (sql) => target.queryTable(sql, signal) }, place, signal))) continue;
+    // The source that came first has looked, and the rows may be its own.
+    if ((await store.otherSources(schema, table, signal)).length > 0) continue;
+    const name = quoteTable(schema, table);
+    await storeWarning(run, surplusKey(name), dmErrors.targetNotEmpty([name]), signal);
+  }
+  await saveAll(
+    target,
+    [...routes.values()].map(({ schema, table }) => store.registerTarget(schema, table)),
+  );
+}
