@@ -12,6 +12,7 @@ import { dmErrors } from "../errors.ts";
 import type { RowFilter } from "../expression/core/expression-filter.ts";
 import type { SourceShards } from "../shard/source-shards.ts";
 import type { Applier } from "./applier.ts";
+import { BacklogHold, holdMsMax } from "./core/backlog-hold.ts";
 import { ChangeCounts } from "./core/change-counts.ts";
 import type { EventPlace, LogOrder } from "./core/log-order.ts";
 import type { Operators } from "./core/operators.ts";
@@ -32,7 +33,7 @@ import { turnOf } from "./turn.ts";
 
 export interface LogReaderOptions {
   readonly log: Logger;
-  readonly clock: Pick<World["clock"], "afterTurn">;
+  readonly clock: Pick<World["clock"], "afterTurn" | "timer">;
   /** Events from `start` on, without an end. */
   readonly open: (signal: AbortSignal) => AsyncIterable<readonly BinlogEvent[]>;
   readonly start: Position;
@@ -83,6 +84,7 @@ const noChanges: ReadonlyMap<string, number> = new Map();
 
 export class LogReader {
   readonly #options: LogReaderOptions;
+  readonly #hold = new BacklogHold();
   readonly #limits: HoldLimits;
   readonly #prepared = new Map<string, { readonly rows: readonly PreparedRows[]; readonly bytes: number }>();
   #isStopAsked = false;
@@ -125,12 +127,16 @@ export class LogReader {
           progress.blocker = null;
           const stopped = await this.#handle(ready.value, signal);
           if (stopped) break;
+          this.#hold.noteArrival(ready.value.length);
           next = iterator.next();
           next.catch(() => {});
         }
         // Flush as soon as the applier is idle, so that batches grow with the load.
-        if (applier.isIdle && (!applier.isPartial || applier.isOverfull)) await applier.dispatch();
-        if (applier.isIdle && applier.isFlushDue) await applier.flush();
+        if (applier.isIdle && !this.#hold.isOn && (!applier.isPartial || applier.isOverfull)) {
+          this.#hold.release();
+          await applier.dispatch();
+        }
+        if (applier.isIdle && !this.#hold.isOn && applier.isFlushDue) await applier.flush();
         progress.notePending();
       }
       await applier.drain();
@@ -141,7 +147,7 @@ export class LogReader {
     }
   }
 
-  /** The next events, or null when the batch in flight is done or someone called. */
+  /** The next events, or null when the batch in flight is done, a hold has ended or someone called. */
   async #either<T>(next: Promise<T>): Promise<T | null> {
     const { applier } = this.#options;
     const called = Promise.withResolvers<null>();
@@ -150,9 +156,15 @@ export class LogReader {
     const waits: Promise<T | null>[] = [next, called.promise];
     // The checkpoint and the lag must be updated even if no further event arrives.
     if (!applier.isIdle) waits.push(applier.settled.then(() => null));
+    const endHold = () => {
+      this.#hold.release();
+      called.resolve(null);
+    };
+    const timer = this.#hold.isOn ? this.#options.clock.timer(holdMsMax, endHold) : null;
     try {
       return await Promise.race(waits);
     } finally {
+      timer?.cancel();
       this.#wakeUp = null;
     }
   }
