@@ -11,6 +11,7 @@ import type { SubtaskConfig } from "../config/subtask-config.ts";
 import { endpointOf } from "../endpoint.ts";
 import { dmErrors } from "../errors.ts";
 import { protectsShards, type TaskSubtasks } from "../shard/key-collisions.ts";
+import { excerpt } from "../sync/core/excerpt.ts";
 import { metaTable } from "../target/core/meta-tables.ts";
 import { listWarnings, type StoredWarning, storeWarning } from "../target/row-warning-store.ts";
 import { openTarget, type Target } from "../target/target.ts";
@@ -320,7 +321,7 @@ class LoadUnit implements Unit {
     try {
       metadata = parseMetadata(text, flavor);
     } catch (error) {
-      throw dmErrors.dumpMetadata([(error as Error).message, text.slice(0, 500)], error);
+      throw dmErrors.dumpMetadata([(error as Error).message, excerpt(text)], error);
     }
     if (metadata === null && this.#config.mode !== "load") throw dmErrors.dumpLocationMissing([`${dump.folder.path}/metadata`]);
     return metadata;

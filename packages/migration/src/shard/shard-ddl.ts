@@ -24,6 +24,7 @@ import {
 } from "@skein/mysql";
 import { dmErrors } from "../errors.ts";
 import { sessionFacts } from "../sync/core/ddl-session.ts";
+import { excerpt } from "../sync/core/excerpt.ts";
 import { filterClauses, isIgnored, judgeStatement } from "../sync/core/judge-statement.ts";
 import type { EventPlace } from "../sync/core/log-order.ts";
 import { treatmentOf } from "../sync/core/statement-treatment.ts";
@@ -132,7 +133,7 @@ export class ShardDdl {
       const lower = (schema: string, name: string) => ({ schema: schema.toLowerCase(), name: name.toLowerCase() });
       const statement = lowerCaseTableNames === 1 ? mapTables(qualified, lower) : qualified;
       const renames = statementRenames(statement).map(({ from, to }) => ({ from: refOf(from), to: refOf(to) }));
-      if (renames.some(({ from }) => online?.isToolTable(from.schema, from.table))) online?.checkSwap(renames, event.sql.slice(0, 500));
+      if (renames.some(({ from }) => online?.isToolTable(from.schema, from.table))) online?.checkSwap(renames, excerpt(event.sql));
       return partsOf(statement);
     });
   }
@@ -266,7 +267,7 @@ export class ShardDdl {
       const stranger = others.find(isFollowed);
       if (stranger === undefined || turn.isSkipped) return nothingDone;
       const problem = `${tableName(stranger)} gets the rows of ${tableName(part.table)}, which are not in the target`;
-      throw dmErrors.ddlJob([event.sql.slice(0, 500)], new Error(`${problem}; copy them there, and use \`binlog skip\``));
+      throw dmErrors.ddlJob([excerpt(event.sql)], new Error(`${problem}; copy them there, and use \`binlog skip\``));
     }
     switch (part.kind) {
       case "alter":
@@ -447,7 +448,7 @@ export class ShardDdl {
       case "pass":
         return merge([ways.track(), { ...nothingDone, statements: [shards.holdsStatement()] }]);
       case "wait": {
-        log.info("a shard waits", { shard: tableName(part.table), sql: event.sql.slice(0, 500) });
+        log.info("a shard waits", { shard: tableName(part.table), sql: excerpt(event.sql) });
         const start = startOf(place.start);
         const cause = {
           target: shards.targetOf(part.table),

@@ -86,6 +86,3 @@ export function merge(outcomes: readonly DdlOutcome[]): DdlOutcome {
     outdated: outcomes.flatMap(({ outdated = [] }) => outdated),
   };
 }
-
-/** Of a statement in a message. */
-export const sqlCharactersMax = 500;

@@ -11,6 +11,7 @@ import type { SourceShards } from "../shard/source-shards.ts";
 import { nullWhenClosed } from "../target/target-errors.ts";
 import type { SessionDefaults } from "./core/ddl-session.ts";
 import { type DdlWay, ddlWay } from "./core/ddl-way.ts";
+import { excerpt } from "./core/excerpt.ts";
 import { isIgnored, judgeSequences } from "./core/judge-statement.ts";
 import type { EventPlace } from "./core/log-order.ts";
 import { type Rename, renamesOf } from "./core/rename-evidence.ts";
@@ -19,7 +20,7 @@ import { type DottedName, dottedNames, treatmentOf } from "./core/statement-trea
 import { keyOf } from "./core/table-key.ts";
 import { dependsOnVersion } from "./core/version-differences.ts";
 import { concernedNames, type PlaceName } from "./core/written-statement.ts";
-import { type DdlHandlerOptions, type DdlOutcome, merge, nothingDone, sqlCharactersMax } from "./ddl-options.ts";
+import { type DdlHandlerOptions, type DdlOutcome, merge, nothingDone } from "./ddl-options.ts";
 import { DdlSteps } from "./ddl-steps.ts";
 import { dropSchemaPartly } from "./dropped-schema.ts";
 import { warnOfFilteredRows } from "./filtered-rows.ts";
@@ -182,7 +183,7 @@ export class DdlHandler {
   async #treat(outline: StatementOutline, logged: LoggedDdl, signal: AbortSignal): Promise<DdlOutcome> {
     const { log } = this.#options;
     const { event } = logged;
-    const sql = event.sql.slice(0, sqlCharactersMax);
+    const sql = excerpt(event.sql);
     const treatment = treatmentOf(outline);
     switch (treatment.kind) {
       case "ignore":
@@ -242,7 +243,7 @@ export class DdlHandler {
   async #follow(outline: StatementOutline, logged: LoggedDdl, signal: AbortSignal): Promise<DdlOutcome> {
     const { tables, filter, log } = this.#options;
     const { event, sqlMode } = logged;
-    const sql = event.sql.slice(0, sqlCharactersMax);
+    const sql = excerpt(event.sql);
     const names = concernedNames(outline, event.schema);
     const database = names.length === 0 ? (outline.names[0]?.schema ?? event.schema) : null;
     if (database !== null && (isSystemSchema(database) || !filter.schemaAllowed(database))) return nothingDone;

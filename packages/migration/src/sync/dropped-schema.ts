@@ -2,7 +2,8 @@
 import { type DdlStatement, type QueryEvent, quoteTable } from "@skein/mysql";
 import { dmErrors } from "../errors.ts";
 import { textLiteral, textOf } from "../target/core/meta-tables.ts";
-import { type DdlHandlerOptions, type DdlOutcome, nothingDone, sqlCharactersMax } from "./ddl-options.ts";
+import { excerpt } from "./core/excerpt.ts";
+import { type DdlHandlerOptions, type DdlOutcome, nothingDone } from "./ddl-options.ts";
 import type { RebuiltDdl } from "./rebuilt-ddl.ts";
 import { refuseSharedRemoval, refuseSharedSchema } from "./shared-tables.ts";
 
@@ -40,7 +41,7 @@ export async function dropSchemaPartly(
     if (isComplete || !eventFilter.dependsOnTable(schema, eventTypes)) return [names];
     const problem = `a filter may protect some of the tables that are routed to ${quoteTable(there.schema, there.table)}`;
     throw dmErrors.ddlJob(
-      [event.sql.slice(0, sqlCharactersMax)],
+      [excerpt(event.sql)],
       new Error(`${problem}; drop the tables that you do not need there by hand, and use \`binlog skip\``),
     );
   });

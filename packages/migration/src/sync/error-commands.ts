@@ -4,6 +4,7 @@ import { formatPosition, type Position, parseStatements, type QueryEvent, statem
 import type { SubtaskConfig } from "../config/subtask-config.ts";
 import { asCodedError, dmErrors, handlingOf, isServerFault } from "../errors.ts";
 import { binlogWords } from "../shard/core/verdict.ts";
+import { excerpt } from "./core/excerpt.ts";
 import { Operators, operatorPosition } from "./core/operators.ts";
 import { keyOf } from "./core/table-key.ts";
 
@@ -70,7 +71,7 @@ function checkSqls(sqls: readonly string[], flavor: "mysql" | "mariadb"): void {
   for (const statement of statements) {
     if (statement.kind === "other") throw dmErrors.operatorNotDdl([]);
     const hasSchemas = statementTables(statement).every(({ schema }) => schema !== undefined);
-    if (!hasSchemas && statementSchema(statement) === undefined) throw dmErrors.operatorNoSchema([sqls.join("; ").slice(0, 500)]);
+    if (!hasSchemas && statementSchema(statement) === undefined) throw dmErrors.operatorNoSchema([excerpt(sqls.join("; "))]);
   }
 }
 
@@ -79,13 +80,13 @@ export function withPlace(error: unknown, current: StatementAtHand | null, subta
   // Unlike 36061, this is tried again.
   if (current !== null && !isCodedError(error) && isServerFault(error))
     return withPlace(dmErrors.databaseDriver([], error), current, subtask);
-  if (!isCodedError(error)) return current === null ? asCodedError(error) : dmErrors.ddlJob([current.event.sql.slice(0, 500)], error);
+  if (!isCodedError(error)) return current === null ? asCodedError(error) : dmErrors.ddlJob([excerpt(current.event.sql)], error);
   if (current === null) return error;
   const place = (position: Position) => `[position: ${formatPosition(position)}, gtid-set: ${position.gtidSet?.toString() ?? ""}]`;
   // Without a source, the command would also skip what holds up the task's other sources.
   const where = binlogWords(subtask.name, subtask.sourceId, `${current.start.file}:${current.start.offset}`);
   return error.with({
     workaround: handlingOf(error.code).adviceAt?.(where) ?? error.workaround,
-    annotate: `startLocation: ${place(current.start)}, endLocation: ${place(current.event.end)}, origin SQL: [${current.event.sql.slice(0, 500)}]`,
+    annotate: `startLocation: ${place(current.start)}, endLocation: ${place(current.event.end)}, origin SQL: [${excerpt(current.event.sql)}]`,
   });
 }

@@ -4,6 +4,7 @@ import { type DdlDialect, type DdlStatement, printStatement, type QueryEvent, sp
 import { bytesOf } from "../target/core/meta-tables.ts";
 import { withFreeCheckNames } from "../target/free-check-names.ts";
 import { rebuiltSession, type SessionDefaults } from "./core/ddl-session.ts";
+import { excerpt } from "./core/excerpt.ts";
 import { reusesColumnName } from "./core/reused-names.ts";
 import type { DdlHandlerOptions } from "./ddl-options.ts";
 import { type DdlSteps, wasThereErrors } from "./ddl-steps.ts";
@@ -55,7 +56,7 @@ export async function executeRebuilt(
   const parts = routed.kind === "alterTable" ? splitStatement(routed) : [routed];
   if (parts.length === 1) {
     if (routed.kind === "alterTable")
-      log.warn("skipped an ALTER that the target already has, or that names something it lacks", { sql: sql.slice(0, 500) });
+      log.warn("skipped an ALTER that the target already has, or that names something it lacks", { sql: excerpt(sql) });
     return [routed];
   }
   const skipped: DdlStatement[] = [];

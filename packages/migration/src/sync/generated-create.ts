@@ -3,6 +3,7 @@
  * that statement under the logged session does not always produce the same table.
  */
 import { type QueryEvent, quoteText, sqlModeNames } from "@skein/mysql";
+import { excerpt } from "./core/excerpt.ts";
 import { outlineEvent } from "./core/logged-statement.ts";
 import { concernedNames } from "./core/written-statement.ts";
 import type { DdlHandlerOptions } from "./ddl-options.ts";
@@ -16,7 +17,7 @@ export async function correctGeneratedCreate(options: DdlHandlerOptions, event: 
   if (isCreateSelect(event)) {
     if (sqlModeNames(event.sqlMode ?? 0n, options.flavor).some((mode) => mode === "ANSI" || mode === "NO_FIELD_OPTIONS"))
       options.log.warn("in this SQL mode the source may omit AUTO_INCREMENT and ON UPDATE from the binlog; compare the definitions", {
-        sql: event.sql.slice(0, 500),
+        sql: excerpt(event.sql),
       });
     // The text is always UTF-8 with backslash escapes, whatever the session uses.
     const sqlMode = event.sqlMode === null ? null : event.sqlMode & ~noBackslashEscapes;

@@ -10,6 +10,7 @@ import {
   targetCreateTable,
 } from "@skein/mysql";
 import { withRoutedKeys } from "../filter/core/router.ts";
+import { excerpt } from "./core/excerpt.ts";
 import { type DdlHandlerOptions } from "./ddl-options.ts";
 import { commentVersion } from "./server-defaults.ts";
 
@@ -25,7 +26,7 @@ export function printRebuilt(
   isSpelledOut: boolean,
 ): string {
   const { dialect, tracker, router, log, flavor, spellOut, sourceVersion, target } = options;
-  const note = (text: string) => log.warn("the statement differs in the target", { note: text, sql: event.sql.slice(0, 500) });
+  const note = (text: string) => log.warn("the statement differs in the target", { note: text, sql: excerpt(event.sql) });
   const printing = { dialect, collations: target.collations };
   const isOtherServer = dialect !== flavor || sourceVersion !== commentVersion(target.serverVersion);
   if (spellOut || isSpelledOut || isOtherServer || event.explicitDefaultsForTimestamp === false) {

@@ -29,6 +29,7 @@ import { tableName } from "../shard/core/group.ts";
 import { adaptRebuilt } from "./adapt-rebuilt.ts";
 import { withoutSkippedChanges } from "./core/conditional-changes.ts";
 import { type SessionDefaults, sessionFacts } from "./core/ddl-session.ts";
+import { excerpt } from "./core/excerpt.ts";
 import { filterClauses, isIgnored, judgeStatement } from "./core/judge-statement.ts";
 import { withKnownKeyNames } from "./core/tool-key-names.ts";
 import type { PlaceName } from "./core/written-statement.ts";
@@ -196,7 +197,7 @@ export class RebuiltDdl {
       }
       if (isCopied(rename.from) && !isCopied(rename.to)) {
         throw dmErrors.ddlJob(
-          [event.sql.slice(0, 500)],
+          [excerpt(event.sql)],
           new Error(
             `${rename.from.name} replaced ${rename.to.name} after the copy of ${rename.to.name} had begun, so the target may lack its rows; stop the task, empty the target's tables, and start it with --remove-meta`,
           ),
@@ -211,7 +212,7 @@ export class RebuiltDdl {
     });
     if (rename !== undefined && !(await this.#isThere(rename.from.schema ?? event.schema, rename.from.name, signal))) {
       // MariaDB logs the renames of temporary tables and of views like those of tables.
-      log.warn("the renamed table exists in neither the source nor the target", { sql: event.sql.slice(0, 500) });
+      log.warn("the renamed table exists in neither the source nor the target", { sql: excerpt(event.sql) });
       if (await this.#isInTarget(rename.to.schema ?? event.schema, rename.to.name, signal))
         await checkSkipped(this.#options, [routed], names, event, signal);
       return nothingDone;
@@ -274,7 +275,7 @@ export class RebuiltDdl {
     tables.forget();
     if (skipped.length > 0) await checkSkipped(this.#options, skipped, names, event, signal);
     await this.#checkNumbers(statement, before, names[0], signal);
-    log.info("DDL is applied", { sql: event.sql.slice(0, 500), target: target.flavor });
+    log.info("DDL is applied", { sql: excerpt(event.sql), target: target.flavor });
     return { ...nothingDone, changes, executed: 1 };
   }
 
@@ -301,7 +302,7 @@ export class RebuiltDdl {
       changes = tracker.apply(statement, sessionFacts(event, collationNames));
     } catch (error) {
       if (!isCodedError(error)) throw error;
-      log.warn("a statement that is left out could not be tracked", { sql: event.sql.slice(0, 500), error });
+      log.warn("a statement that is left out could not be tracked", { sql: excerpt(event.sql), error });
     }
     tables.forget();
     return { ...nothingDone, changes };

@@ -12,6 +12,7 @@ import { dmErrors } from "../errors.ts";
 import { hasRows } from "../live/servers.ts";
 import { bytesOf, nameLiteral } from "../target/core/meta-tables.ts";
 import { truncatesFractions } from "./core/ddl-session.ts";
+import { excerpt } from "./core/excerpt.ts";
 import { familyDifference, replacedNulls, roundedFractions } from "./core/family-differences.ts";
 import { lateTimes } from "./core/late-times.ts";
 import { type PlaceName, valueOfItsOwn } from "./core/written-statement.ts";
@@ -64,7 +65,7 @@ export async function refuseDifferentValues(
     if (difference === null) continue;
     if (!(await hasRows(target, `${bytesOf(quoteTable(to.schema, to.table))} WHERE ${difference.condition}`, signal))) continue;
     throw dmErrors.ddlJob(
-      [event.sql.slice(0, 500)],
+      [excerpt(event.sql)],
       new Error(`${difference.problem}; change the column in the target by hand, and use \`binlog skip\``),
     );
   }
@@ -90,7 +91,7 @@ export async function refuseShiftedTimes(
     const [first, last] = rows[0] ?? [];
     if (first == null || (await zones.keepsOffset(event, { firstSeconds: Number(first), lastSeconds: Number(last) }, signal))) continue;
     throw dmErrors.ddlJob(
-      [event.sql.slice(0, 500)],
+      [excerpt(event.sql)],
       new Error(
         `the target lacks the rules of the source's time zone ${event.timeZone}, so some values of ${old.name} would shift; give it that zone and resume, or change the column there by hand and use \`binlog skip\``,
       ),
@@ -106,7 +107,7 @@ export function refuseKeyPartitions({ changes }: AlterTable, table: TableDefinit
   );
   if (key === undefined || !movesRows) return;
   throw dmErrors.ddlJob(
-    [event.sql.slice(0, 500)],
+    [excerpt(event.sql)],
     new Error(
       `PARTITION BY KEY (${key}) may place rows in other partitions in the target; make the same change to its rows by hand and use \`binlog skip\``,
     ),

@@ -4,6 +4,7 @@ import { listTables, sourceTable } from "../copy/source.ts";
 import { dmErrors } from "../errors.ts";
 import { hasRows } from "../live/servers.ts";
 import { tableName } from "../shard/core/group.ts";
+import { excerpt } from "./core/excerpt.ts";
 import { renamesOf } from "./core/rename-evidence.ts";
 import type { PlaceName } from "./core/written-statement.ts";
 import type { DdlHandlerOptions } from "./ddl-options.ts";
@@ -25,7 +26,7 @@ export async function refuseLossByRename(
   if (to == null) return;
   const route = router.route(schema, name);
   if ((await tables.presentTargetDefinition(route.schema, route.table, signal)) === null) return;
-  const refusal = (problem: string) => dmErrors.ddlJob([event.sql.slice(0, 500)], new Error(problem));
+  const refusal = (problem: string) => dmErrors.ddlJob([excerpt(event.sql)], new Error(problem));
   const [there, successor] = [tableName(route), tableName(router.route(to.schema, to.name))];
   const twin = tables.copiedAfter(event.end).find((each) => foldName(tableName(router.route(each.schema, each.table))) === foldName(there));
   if (twin !== undefined)
@@ -64,7 +65,7 @@ export async function refuseDropOfStrangers(
     await beforeExecute();
     const problem = `it would drop or change ${tableName(there)}, which has rows that the task did not write there`;
     const advice = "rename that table there and use `resume-task`, or do by hand what you need of the statement and use `binlog skip`";
-    throw dmErrors.ddlJob([event.sql.slice(0, 500)], new Error(`in the target, ${problem}; ${advice}`));
+    throw dmErrors.ddlJob([excerpt(event.sql)], new Error(`in the target, ${problem}; ${advice}`));
   }
 }
 
@@ -122,6 +123,6 @@ export async function refuseDropOfTwin(
     await beforeExecute();
     const problem = `the target ignores letter case, and would drop or change ${tableName(route)}`;
     const advice = "if it did nothing in the source, use `binlog skip`; otherwise run the statement in the target, and use `resume-task`";
-    throw dmErrors.ddlJob([event.sql.slice(0, 500)], new Error(`${problem}; ${advice}`));
+    throw dmErrors.ddlJob([excerpt(event.sql)], new Error(`${problem}; ${advice}`));
   }
 }

@@ -8,6 +8,7 @@ import type { Router } from "../filter/core/router.ts";
 import { createCheckpointStore } from "../target/checkpoint-store.ts";
 import { bytesOf, textOf } from "../target/core/meta-tables.ts";
 import type { Target } from "../target/target.ts";
+import { excerpt } from "./core/excerpt.ts";
 import { LogOrder } from "./core/log-order.ts";
 import { oneLine } from "./core/one-line.ts";
 import { keyOf } from "./core/table-key.ts";
@@ -82,7 +83,7 @@ async function wantedStructure(context: SchemaCommandContext, command: SchemaCom
   try {
     return { ...parseCreateTable(command.schema, { flavor: context.flavor, schema }), name: table };
   } catch (error) {
-    throw dmErrors.trackerCreate([command.schema.slice(0, 500)], error);
+    throw dmErrors.trackerCreate([excerpt(command.schema)], error);
   }
 }
 

@@ -20,6 +20,7 @@ import type { TaskTable } from "../shard/task-tables.ts";
 import { bytesOf } from "../target/core/meta-tables.ts";
 import { nullWhenClosed } from "../target/target-errors.ts";
 import { sessionFacts } from "./core/ddl-session.ts";
+import { excerpt } from "./core/excerpt.ts";
 import type { Rename } from "./core/rename-evidence.ts";
 import type { PlaceName } from "./core/written-statement.ts";
 import type { DdlHandlerOptions } from "./ddl-options.ts";
@@ -56,7 +57,7 @@ export async function refuseOtherExtracts(
     if (changed === undefined) continue;
     await beforeExecute();
     const problem = `the route fills ${changed.column} from the table's name, so its rows in ${tableName(before)} need the value '${changed.value}'`;
-    throw dmErrors.ddlJob([event.sql.slice(0, 500)], new Error(`${problem}; change them there by hand, and use \`binlog skip\``));
+    throw dmErrors.ddlJob([excerpt(event.sql)], new Error(`${problem}; change them there by hand, and use \`binlog skip\``));
   }
 }
 
@@ -221,7 +222,7 @@ export async function refuseSharedSchema(
     else if (sharer !== undefined) problem = `it would drop ${dropped}, where ${shardName(sharer)} goes too`;
     else if (!tables.isWanted(schema, there.table)) problem = `it would also drop ${name}, which the task does not migrate`;
     if (problem === null) continue;
-    throw dmErrors.ddlJob([event.sql.slice(0, 500)], new Error(`in the target, ${problem}; ${advice}`));
+    throw dmErrors.ddlJob([excerpt(event.sql)], new Error(`in the target, ${problem}; ${advice}`));
   }
   const lost = present.filter((there) => there.schema === dropped && there.kind === "table");
   await refuseDropOfStrangers(options, schema, lost, event, signal);

@@ -16,6 +16,7 @@ import { dmErrors } from "../errors.ts";
 import { hasRows } from "../live/servers.ts";
 import { retiredBy } from "../shard/core/change.ts";
 import { bytesOf } from "../target/core/meta-tables.ts";
+import { excerpt } from "./core/excerpt.ts";
 import type { PlaceName } from "./core/written-statement.ts";
 import type { DdlHandlerOptions } from "./ddl-options.ts";
 import { isMerged } from "./shared-tables.ts";
@@ -33,7 +34,7 @@ export async function checkSkipped(
 ): Promise<void> {
   const { tables, target, definitions } = options;
   const find = ({ schema = event.schema, name }: TableName) => tables.presentTargetDefinition(schema, name, signal);
-  const refuse = (problem: string) => dmErrors.ddlJob([event.sql.slice(0, 500)], new Error(`${problem}, then resume`));
+  const refuse = (problem: string) => dmErrors.ddlJob([excerpt(event.sql)], new Error(`${problem}, then resume`));
   for (const part of skipped) {
     const [rename] = statementRenames(part);
     if (rename !== undefined && (await find(rename.from)) !== null)

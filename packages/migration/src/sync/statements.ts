@@ -2,6 +2,7 @@
 import type { Position, QueryEvent, TrackedChange } from "@skein/mysql";
 import type { CheckpointStore } from "../target/checkpoint-store.ts";
 import type { Applier } from "./applier.ts";
+import { excerpt } from "./core/excerpt.ts";
 import type { EventPlace, LogOrder } from "./core/log-order.ts";
 import type { PositionGuard } from "./core/position-guard.ts";
 import { DdlHandler } from "./ddl.ts";
@@ -40,7 +41,7 @@ export class Statements {
     const { start } = place;
     guard.observe(place, event.timestamp);
     this.#current = { event, start, place };
-    progress.executingDdl = event.sql.slice(0, 500);
+    progress.executingDdl = excerpt(event.sql);
     const outcome = await this.#ddl.handle({ ...event, end: ownEnd(place, order) }, place, signal);
     progress.executingDdl = null;
     const temporaryTables = ddl.temporary.takeUnsaved();

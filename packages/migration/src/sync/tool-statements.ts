@@ -12,6 +12,7 @@ import {
 } from "@skein/mysql";
 import type { OnlineDdlAction, OnlineDdlRecord } from "../filter/core/online-ddl.ts";
 import { bytesOf } from "../target/core/meta-tables.ts";
+import { excerpt } from "./core/excerpt.ts";
 import type { PlaceName } from "./core/written-statement.ts";
 import { type DdlHandlerOptions } from "./ddl-options.ts";
 import { parseOwn } from "./logged-ddl.ts";
@@ -32,7 +33,7 @@ export function checkSwap(options: DdlHandlerOptions, statement: DdlStatement, e
     ({ from, to }) => online.isToolTable(from.schema, from.table) || online.isToolRename(from.schema, from.table, to.table),
   );
   if (isTools && renames.some(({ from, to }) => [from, to].some(({ schema, table }) => tables.isWanted(schema, table))))
-    online.checkSwap(renames, event.sql.slice(0, 500));
+    online.checkSwap(renames, excerpt(event.sql));
 }
 
 /** Call before the ALTERs that a tool has run on its shadow table run on the real one. */

@@ -5,6 +5,7 @@ import { dmErrors } from "../errors.ts";
 import { hasRows } from "../live/servers.ts";
 import { bytesOf } from "../target/core/meta-tables.ts";
 import { sessionFacts } from "./core/ddl-session.ts";
+import { excerpt } from "./core/excerpt.ts";
 import { asAlter } from "./core/explicit-alter.ts";
 import { mayLoseRows, type ToolChange, type ToolDifference, toolDifferences } from "./core/tool-difference.ts";
 import type { PlaceName } from "./core/written-statement.ts";
@@ -42,7 +43,7 @@ export async function checkToolValues(options: ToolValuesOptions, swap: ToolSwap
   if (present === null) {
     const problem = `the rows of the tool's table ${shadow.name} are not replicated, and the target has no ${table.name} to alter in its place`;
     const advice = "give that name to the table that the tool copied, or to a copy of it, in the target; then resume";
-    throw dmErrors.ddlJob([event.sql.slice(0, 500)], new Error(`${problem}; ${advice}`));
+    throw dmErrors.ddlJob([excerpt(event.sql)], new Error(`${problem}; ${advice}`));
   }
   // Either may already have the change: the tracked one if it was read from the source, the target's by another shard.
   const known = [await tables.track(table.schema, table.name, signal), present];
@@ -56,7 +57,7 @@ export async function checkToolValues(options: ToolValuesOptions, swap: ToolSwap
     if (!(await hasRows(target, affected(difference), signal))) continue;
     if (difference.isCertain)
       throw dmErrors.ddlJob(
-        [event.sql.slice(0, 500)],
+        [excerpt(event.sql)],
         new Error(`${difference.problem}; change the table in the target by hand, and use \`binlog skip\``),
       );
     warn(difference.problem);

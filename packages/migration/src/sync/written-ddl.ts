@@ -5,10 +5,11 @@ import { dmErrors } from "../errors.ts";
 import { bytesOf } from "../target/core/meta-tables.ts";
 import { refusalIn } from "../target/target-errors.ts";
 import { sessionFacts, writtenSession } from "./core/ddl-session.ts";
+import { excerpt } from "./core/excerpt.ts";
 import { reusesColumnName } from "./core/reused-names.ts";
 import { encodingDifference } from "./core/session-differences.ts";
 import { type PlaceName, writtenStatement } from "./core/written-statement.ts";
-import { type DdlOutcome, nothingDone, sqlCharactersMax } from "./ddl-options.ts";
+import { type DdlOutcome, nothingDone } from "./ddl-options.ts";
 import { wasThereErrors } from "./ddl-steps.ts";
 import { watchDroppedRows } from "./dropped-rows.ts";
 import { LoggedDdl } from "./logged-ddl.ts";
@@ -34,7 +35,7 @@ export async function runAsWritten(
 ): Promise<DdlOutcome> {
   const { router, target, tables, log, flavor, collationNames, steps, zones, charsets, readBack, rebuilt } = options;
   const { event, sqlMode } = logged;
-  const sql = event.sql.slice(0, sqlCharactersMax);
+  const sql = excerpt(event.sql);
   const route = (schema: string, name: string): PlaceName => {
     const to = router.route(schema, name);
     return { schema: to.schema, name: to.table };

@@ -1,0 +1,4 @@
+const charactersMax = 500;
+
+/** As much of a statement as a message or a log line quotes. */
+export const excerpt = (sql: string): string => sql.slice(0, charactersMax);
