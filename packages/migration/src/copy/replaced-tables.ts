@@ -1,6 +1,7 @@
 /**
  * Log rotation gives the name of a copied table to a new one (`RENAME TABLE u TO u_old, n TO u`). Replication cannot follow that during the
  * copy, since it has no rows of `n`. So `u` is copied again. A rename that is missed here stops replication with 36061.
+ * The same goes for `CREATE TABLE u LIKE u_old`, whose pattern the target lacks, or has as it was later.
  */
 import { type Connection, comparePositions, type Position, type QueryEvent, type StatementOutline } from "@skein/mysql";
 import { endpointOf } from "../endpoint.ts";
@@ -29,10 +30,11 @@ export async function parkReplacedTables(
   const replaced = new Set<CopyTable>();
   const eventFilter = createEventFilter(config.filters, config);
   try {
-    for await (const { from, to, end, sql } of loggedRenames(run, source.connection, source.begin, signal)) {
+    for await (const { from, to, end, sql, isLike } of loggedReplacements(run, source.connection, source.begin, signal)) {
       if (!source.filter.tableAllowed(from.schema, from.name)) continue;
       // A filter that keeps the table from being renamed is to keep its rows. Replication stops at the statement.
       if (eventFilter.decide({ schema: to.schema, table: to.name, eventType: "rename table", sql }) !== "do") continue;
+      if (isLike && eventFilter.hasRulesFor(to.schema, to.name)) continue;
       const wasCopied = (table?: CopyTable) => table?.row.low != null && comparePositions(table.row.low, end) < 0;
       const table = find(run, to);
       if (table?.state.kind === "finished" && wasCopied(table) && !wasCopied(find(run, from))) replaced.add(table);
@@ -48,7 +50,7 @@ export async function parkReplacedTables(
 }
 
 /** The binlog of a long copy is large, so it is read only if a table has come or gone since its first event. */
-async function* loggedRenames(run: CopyRun, connection: Connection, begin: Position, signal: AbortSignal) {
+async function* loggedReplacements(run: CopyRun, connection: Connection, begin: Position, signal: AbortSignal) {
   const history = new LogHistory(run.world, endpointOf(run.config.from), async () => connection);
   const { onlineDdl, shadowTableRules, trashTableRules } = run.config;
   const shadows = onlineDdl ? new Shadows(createOnlineTables(shadowTableRules, trashTableRules)) : null;
@@ -63,7 +65,11 @@ async function* loggedRenames(run: CopyRun, connection: Connection, begin: Posit
     shadows?.watch(outline, event);
     // Replication turns a tool's swap into an ALTER.
     for (const rename of renamesOf(outline, event.schema))
-      if (shadows?.take(rename.from) !== true) yield { ...rename, end: event.end, sql: event.sql };
+      if (shadows?.take(rename.from) !== true) yield { ...rename, end: event.end, sql: event.sql, isLike: false };
+    const [to] = concernedNames(outline, event.schema);
+    const like = outline.names.find(({ role }) => role === "like");
+    if (to !== undefined && like !== undefined && !outline.ifExists)
+      yield { from: { schema: like.schema ?? event.schema, name: like.name }, to, end: event.end, sql: event.sql, isLike: true };
   }
 }
 

@@ -67,3 +67,11 @@ test.each([
   expect(await runTask("task", extraArgs, "DO 0")).toEqual(warnings);
   if (warnings.length === 0) expect(await expectEqual(source, target, "d")).toBe(2);
 });
+
+test.each(["DROP TABLE old", "ALTER TABLE old ADD archived INT"])("a copied table is rotated during the copy, then %s", async (last) => {
+  const logged = `RENAME TABLE t TO old; CREATE TABLE t LIKE old; INSERT t VALUES (7); ${last}`;
+  await prepare(source, target, { copied: `${numbered}; INSERT t VALUES (1)`, logged });
+  expect(await runTask("task", "", "DO 0")).toEqual([]);
+  expect(await target.sql("SELECT * FROM d.t")).toEqual([{ id: "7" }]);
+  await expectEqual(source, target, "d");
+});

@@ -3,7 +3,7 @@
 import { type DatabaseServer, startMariadb, startMysql } from "@skein/servers";
 import { afterAll, beforeAll, describe, expect, test } from "vitest";
 import { largeTable } from "./testing/corner-histories.ts";
-import { prepare, warningsOf } from "./testing/history.ts";
+import { doubtsOf, prepare, warningsOf } from "./testing/history.ts";
 import { expectEqual, world } from "./testing/running-unit.ts";
 
 const servers = new AsyncDisposableStack();
@@ -66,6 +66,16 @@ describe.each([
     const config = await prepare(...pair(), { copied, logged: "INSERT t VALUES (1, 1); INSERT small VALUES (1)" });
     const warnings = await warningsOf({ ...config, syncer: { ...config.syncer, safeMode: true } });
     expect(warnings).toMatchObject([{ detail: expect.stringMatching(/`t`.*applied twice/) }]);
+  });
+
+  test("duplicates that are removed by a temporary id are in doubt only until the table is compared", async () => {
+    const config = await prepare(...pair(), {
+      copied: "CREATE TABLE t (a INT); INSERT t VALUES (1), (2), (1)",
+      logged: "ALTER TABLE t ADD id INT AUTO_INCREMENT PRIMARY KEY; DELETE FROM t WHERE id = 3; ALTER TABLE t DROP id",
+    });
+    expect(await doubtsOf(config)).toMatchObject([{ code: 36173 }]);
+    expect(await warningsOf(config)).toEqual([]);
+    expect(await expectEqual(...pair(), "d")).toBe(2);
   });
 
   test("a row that a filter has left out is not missed", async () => {

@@ -25,7 +25,11 @@ async function countWith(config: SubtaskConfig, meanwhile: () => Promise<unknown
   await using servers = createServers(world, [config.from], config.to, 1);
   const scope = scopeOfTask(config);
   const pairings = await readCatalog({ servers, scopes: [scope], keysOnly: false }, new Map(), never);
-  const caughtUp = () => logEnd(servers.at(0), never).finally(meanwhile);
+  const caughtUp = async () => {
+    const end = await logEnd(servers.at(0), never);
+    await meanwhile();
+    return end;
+  };
   return await Promise.all(pairings.map((each) => countRows({ world, servers, scope, sharesTarget: false, caughtUp }, each, never)));
 }
 

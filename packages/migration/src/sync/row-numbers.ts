@@ -17,6 +17,7 @@ import {
 } from "@skein/mysql";
 import { dmErrors } from "../errors.ts";
 import { bytesOf } from "../target/core/meta-tables.ts";
+import { surplusKey } from "../target/row-warning-store.ts";
 import { fateOf } from "./core/table-fate.ts";
 import type { PlaceName } from "./core/written-statement.ts";
 import type { DdlHandlerOptions } from "./ddl-options.ts";
@@ -102,6 +103,11 @@ export async function checkNumbers(
   const fate = fateOf(table.source, later);
   // The rows will be gone from the target, too.
   if (fate === null && eventFilter.isEmpty && !later.some(takesTableRows)) return;
+  // As when duplicates are removed: the source has no numbers left to compare with, but the rows can be compared once they are gone here too.
+  if (fate?.alters.some((alter) => dropsColumn(alter, number.name)) === true) {
+    const reason = `they were numbered in ${id}, which the source has dropped since`;
+    return definitions.warnOfRows(surplusKey(place), () => dmErrors.rowsInDoubt([place, reason]));
+  }
   if (fate !== null && Number(count) <= comparedRowsMax) {
     const there = await (await source()).query(rowsOf(quoteTable(fate.place.schema, fate.place.name)), signal).catch((error: unknown) => {
       if (error instanceof MysqlServerError) return null; // the table has another structure by now
@@ -122,6 +128,13 @@ export async function checkNumbers(
     new Error(
       `the rows of ${schema}.${name} ${takesCounter ? "got numbers from the table's counter" : unordered}, and may be numbered differently from the source; correct the numbers by hand and resume, or stop the task, empty the target's tables, and start it with --remove-meta`,
     ),
+  );
+}
+
+function dropsColumn(statement: DdlStatement, name: string): boolean {
+  return (
+    statement.kind === "alterTable" &&
+    statement.changes.some((change) => change.kind === "dropColumn" && change.name.toLowerCase() === name.toLowerCase())
   );
 }
 
