@@ -15,7 +15,7 @@ import { type CliArgsValue, encode, keys, prefixes, type StageValue } from "../w
 import { type Stage, type SubTaskStatusMessage, stageNumbers, stageOf } from "../wire/messages.ts";
 import { decideResume, initialResumeState, type ResumeState } from "./core/auto-resume.ts";
 import { createStreamIds, type StreamIds } from "./stream-ids.ts";
-import { type Finish, type RunConfig, Subtask } from "./subtask.ts";
+import { type Finish, type Reached, type RunConfig, Subtask } from "./subtask.ts";
 import type { UnitContext, Units } from "./unit-context.ts";
 
 export interface SourceWorkerOptions {
@@ -47,9 +47,8 @@ interface Entry {
   known: RunConfig | null;
 }
 
-interface ReachedValue {
+interface ReachedValue extends Reached {
   readonly start: number;
-  readonly position: string;
 }
 
 interface FinishValue {
@@ -245,7 +244,7 @@ export class SourceWorker implements AsyncDisposable {
         if (entry.known !== null) entry.known = { ...entry.known, start: startOptions(null) };
         await store.delete({ key: keys.cliArgs(task, source.sourceId) });
       },
-      onReached: (position) => void this.#saveReached(task, { start: startId, position }),
+      onReached: (reached) => void this.#saveReached(task, { ...reached, start: startId }),
       streamIds: this.#streamIds,
       relay: this.#options.relay,
       subtasks: () => this.#readSubtasks(task),
@@ -304,7 +303,7 @@ export class SourceWorker implements AsyncDisposable {
     const { from } = stored === null ? source : sourceFromToml(textOf(stored));
     const former = reached === null ? null : (JSON.parse(textOf(reached)) as ReachedValue);
     return {
-      reached: former?.start === startId ? former.position : "",
+      reached: former?.start === startId ? former : null,
       config: readSubtask(textOf(item), { ...source, from }),
       start: {
         ...startOptions(args === null ? null : (JSON.parse(textOf(args)) as CliArgsValue)),

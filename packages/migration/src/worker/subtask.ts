@@ -18,11 +18,20 @@ import { subtaskStatus } from "./status.ts";
 import type { StreamIds } from "./stream-ids.ts";
 import type { SyncControl, UnitContext, Units } from "./unit-context.ts";
 
+/** A checkpoint that replication has had. */
+export interface Reached {
+  readonly position: string;
+  /** The task's mode and `meta` at the time. A cutover back gives it others, and removes its progress on purpose. */
+  readonly origin: string;
+}
+
+const originOf = ({ mode, meta }: SubtaskConfig): string => JSON.stringify([mode, meta]);
+
 export interface RunConfig {
   readonly config: SubtaskConfig;
   readonly start: StartOptions;
-  /** What `onReached` has kept; "" if nothing. */
-  readonly reached: string;
+  /** What `onReached` has kept. */
+  readonly reached: Reached | null;
 }
 
 export interface SubtaskOptions {
@@ -35,7 +44,7 @@ export interface SubtaskOptions {
   /** Read on every run, so that a resume picks up changes. */
   readonly loadConfig: () => Promise<RunConfig>;
   /** Keeps the first checkpoint outside the target, so that any worker notices if the target loses it. */
-  readonly onReached: (position: string) => void;
+  readonly onReached: (reached: Reached) => void;
   /** Whose files a load reads: taken before it starts (throws 34017 when another worker holds them), left when all is loaded. */
   readonly loadFiles: { take(): Promise<void>; leave(): Promise<void> };
   /** The last status of a task without replication, kept once it has finished so that no worker runs it again. */
@@ -161,8 +170,9 @@ export class Subtask {
     const signal = run.controller.signal;
     try {
       const { config, start, reached } = await unlessAborted(this.#options.loadConfig(), signal);
+      if (this.#config !== null && originOf(this.#config) !== originOf(config)) this.#checkpoint = "";
+      if (reached?.origin === originOf(config)) this.#checkpoint ||= reached.position;
       this.#config = config;
-      this.#checkpoint ||= reached;
       this.#waitOnStopMs = start.waitTimeOnStopMs;
       this.#steps = stepsOf(config.mode);
       const endsByItself = this.#steps.every(hasEnd);
@@ -215,7 +225,7 @@ export class Subtask {
       flagsUsed: () => unlessAborted(flagsUsed(), signal),
       formerCheckpoint: this.#checkpoint,
       onStarted: (position) => {
-        if (this.#checkpoint === "") this.#options.onReached(position);
+        if (this.#checkpoint === "") this.#options.onReached({ position, origin: originOf(config) });
         this.#checkpoint = position;
       },
       relay: this.#options.relay,
