@@ -34,7 +34,7 @@ describe.each(["optimistic", "pessimistic"] as const)("%s", (shardMode) => {
   /** Returns the warnings of the status. */
   async function rollOut(tables: string, statements: string | (() => Promise<void>)): Promise<string[]> {
     await source.sql(`DROP DATABASE IF EXISTS s1; DROP DATABASE IF EXISTS s2; CREATE DATABASE s1; CREATE DATABASE s2; ${onShards(tables)}`);
-    await target.sql("DROP DATABASE IF EXISTS dm_meta; DROP DATABASE IF EXISTS s");
+    await target.sql("DROP DATABASE IF EXISTS dm_meta; DROP DATABASE IF EXISTS skein_mark; DROP DATABASE IF EXISTS s");
     const extracts = { extractTable: null, extractSchema: null, extractSource: null };
     const config = testSubtask(source, target, {
       mode: "all",

@@ -386,9 +386,9 @@ describe("the rows of a table", () => {
       INSERT t SELECT 1, FROM_UNIXTIME(seq) FROM seq_1_to_20100`;
     const config = await prepare(source, target, { copied, logged: "DO 0" });
     await target.sql("DELETE FROM d.t WHERE at = FROM_UNIXTIME(10000)");
-    expect(await warningsOf(config), "beyond the sample").toEqual([]);
+    expect(await warningsOf(config), "beyond the sample").toMatchObject([{ code: 36188 }]);
     await target.sql("UPDATE d.t SET tenant = 0 ORDER BY tenant DESC, at DESC LIMIT 1");
-    expect(await warningsOf(config)).toMatchObject([{ code: 36174, detail: expect.stringContaining("(2 found)") }]);
+    expect(await warningsOf(config)).toMatchObject([{ code: 36188 }, { code: 36174, detail: expect.stringContaining("(2 found)") }]);
   });
 
   test("are all looked up after it is rebuilt, if the target sorts its keys otherwise", async () => {
@@ -407,10 +407,10 @@ describe("the rows of a table", () => {
     expect(await warningsOf(config)).toMatchObject([{ code: 36174, detail: expect.stringContaining("missing in the target") }]);
   });
 
-  test("are not sampled if it is large and has no key", async () => {
+  test("are only counted if it is large and has no key", async () => {
     const config = await prepare(source, target, { copied: "CREATE TABLE t SELECT seq FROM seq_1_to_20100", logged: "DO 0" });
     await target.sql("DELETE FROM d.t LIMIT 1");
-    expect(await warningsOf(config)).toEqual([]);
+    expect(await warningsOf(config)).toMatchObject([{ code: 36188 }]);
   });
 
   test("beyond the sample are compared only if it was rebuilt, also by the next worker", async () => {
