@@ -213,7 +213,11 @@ class LoadUnit implements Unit {
     await this.#warnOfInexactValues(target, planned, isOwnDump(dump.metadata.toString("utf8")), signal);
     const byTarget = Map.groupBy(tables.values(), ({ route }) => targetName(route));
     const places = planned.map(({ route, definition }) => ({ route, isFresh: filled.size === 0 && tableKind(definition) === "table" }));
-    await registerTargets({ world: this.#world, config, target, store }, places, signal);
+    await registerTargets(
+      { world: this.#world, config, target, store, subtasks: this.#subtasks ?? (async () => [config]) },
+      places,
+      signal,
+    );
     const isProtected = async ({ route }: LoadedTable) =>
       protectsShards(config) &&
       (byTarget.get(targetName(route))?.length !== 1 || (await store.otherSources(route.schema, route.table, signal)).length > 0);

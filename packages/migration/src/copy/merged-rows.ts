@@ -14,7 +14,7 @@ import {
 import type { SubtaskConfig } from "../config/subtask-config.ts";
 import { dmErrors } from "../errors.ts";
 import type { Route } from "../filter/core/router.ts";
-import { addedIdPrefix } from "../live/saved-scopes.ts";
+import { isIdOfAny } from "../live/saved-scopes.ts";
 import { inPortions, type KeyValues, keyCondition } from "../shard/core/key-values.ts";
 import { KeyCollisions, protectsShards, type RoutedShard } from "../shard/key-collisions.ts";
 import { textLiteral, textOf } from "../target/core/meta-tables.ts";
@@ -113,7 +113,7 @@ export async function writeAmongOthers(
 /** Those that have written to the target table, and cannot be asked. */
 async function absentSources(run: CopyRun, { route }: CopyTable, subtasks: readonly SubtaskConfig[], signal: AbortSignal) {
   const writers = await run.store.otherSources(route.schema, route.table, signal);
-  return writers.filter((id) => !subtasks.some((subtask) => id === subtask.sourceId || id.startsWith(addedIdPrefix(subtask))));
+  return writers.filter((id) => !isIdOfAny(subtasks, id));
 }
 
 /** The rows' values of each unique key of the target. Keys that the target computes are left to its refusal. */

@@ -1,7 +1,9 @@
 /** Before its first row, a copy or load records which of the target's tables it fills, so that the task's other sources know. */
 import { quoteTable } from "@skein/mysql";
+import type { SubtaskConfig } from "../config/subtask-config.ts";
 import { dmErrors } from "../errors.ts";
 import type { Route } from "../filter/core/router.ts";
+import { isIdOfAny } from "../live/saved-scopes.ts";
 import { hasRows } from "../live/servers.ts";
 import { storeWarning, surplusKey } from "../target/row-warning-store.ts";
 import type { CopyRun } from "./copy-run.ts";
@@ -13,17 +15,20 @@ import { targetName } from "./structures.ts";
  * shows no warnings. `isFresh`: a plain table that this source has not written to.
  */
 export async function registerTargets(
-  run: Pick<CopyRun, "world" | "config" | "target" | "store">,
+  run: Pick<CopyRun, "world" | "config" | "target" | "store" | "subtasks">,
   tables: readonly { readonly route: Route; readonly isFresh: boolean }[],
   signal: AbortSignal,
 ): Promise<void> {
   const { target, store } = run;
   const routes = new Map(tables.map(({ route }) => [targetName(route), route]));
   const begun = new Set(tables.flatMap(({ route, isFresh }) => (isFresh ? [] : targetName(route))));
+  let subtasks: readonly SubtaskConfig[] | undefined;
   for (const [place, { schema, table }] of routes) {
     if (begun.has(place) || !(await hasRows({ query: (sql) => target.queryTable(sql, signal) }, place, signal))) continue;
-    // The source that came first has looked, and the rows may be its own.
-    if ((await store.otherSources(schema, table, signal)).length > 0) continue;
+    // The source that came first has looked, and the rows may be its own. One that has left the task may be this one under another id.
+    const writers = await store.otherSources(schema, table, signal);
+    if (writers.length > 0) subtasks ??= await run.subtasks();
+    if (writers.some((id) => isIdOfAny(subtasks ?? [], id))) continue;
     const name = quoteTable(schema, table);
     await storeWarning(run, surplusKey(name), dmErrors.targetNotEmpty([name]), signal);
   }

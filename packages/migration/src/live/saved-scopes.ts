@@ -27,6 +27,10 @@ export const addedId = (former: readonly SavedScope[], present: Scope): string =
 
 export const addedIdPrefix = ({ sourceId }: Scope): string => `+${digest(sourceId)}`;
 
+/** Whether records with this id belong to one of these sources. */
+export const isIdOfAny = (scopes: readonly Scope[], id: string): boolean =>
+  scopes.some((scope) => id === scope.sourceId || id.startsWith(addedIdPrefix(scope)));
+
 /** Oldest first. */
 export async function loadScopes(target: Connection, config: SubtaskConfig, list: ScopeList, signal: AbortSignal): Promise<SavedScope[]> {
   const sql = `SELECT number, scope FROM ${metaName(config, list)} WHERE id = ${quoteText(config.sourceId)} ORDER BY number`;

@@ -214,3 +214,9 @@ test("after a full task, warns of tables that it left out", async () => {
   await other.sql("DELETE FROM dm_meta.task_copy_table WHERE cp_table = 't'");
   expect(await doubtsOf(config)).toMatchObject([{ code: 36173, detail: expect.stringMatching(/`t`.*only later changes/) }]);
 });
+
+test("under another source id, warns of the rows that it copied under the first", async () => {
+  const config = { ...(await prepare(mariadb, other, { copied: "CREATE TABLE t SELECT 1 a", logged: "DO 0" })), sourceId: "anew" };
+  await copyWith({ ...config, mode: "full" });
+  expect(await doubtsOf(config)).toMatchObject([{ code: 26113 }]);
+});
