@@ -37,7 +37,11 @@ const changedRowsMax = 100_000;
 /** Null if the counts prove nothing. A transaction is logged before it is visible, so a gap must show twice. */
 export async function countRows(options: CountOptions, pairing: Pairing, signal: AbortSignal): Promise<RowCounts | null> {
   const first = await countOnce(options, pairing, signal);
-  return first === null || first.source === first.target ? first : await countOnce(options, pairing, signal);
+  if (first === null || first.source === first.target) return first;
+  const second = await countOnce(options, pairing, signal);
+  // A MERGE table and its parts change by each other's events.
+  const hasAliases = pairing.table?.sources.some(({ definition }) => /myisam/i.test(definition.engine ?? "")) === true;
+  return hasAliases && (second?.source !== first.source || second.target !== first.target) ? null : second;
 }
 
 async function countOnce(
