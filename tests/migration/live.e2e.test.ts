@@ -80,3 +80,41 @@ test("a task whose progress is dropped does not start over, not even on a new wo
   expect(await live.ids("tidy.a")).toEqual([1]);
   await must("stop-task", "tidy");
 });
+
+test("a task that ends by --until compares the definitions that the source has not changed since", async () => {
+  const { from, to, must, why } = live;
+  await from.query("CREATE DATABASE ends; USE ends; CREATE TABLE a (id INT PRIMARY KEY); CREATE TABLE b LIKE a");
+  const file = await live.file("ends", ["a", "b", "c"]);
+  await must("start-task", file);
+  await live.applied("ends");
+  await must("stop-task", "ends");
+  await to.query("ALTER TABLE ends.a MODIFY id BIGINT");
+  await from.query("INSERT a VALUES (1)");
+  const [end] = await live.source.sql("SHOW MASTER STATUS");
+  await from.query("ALTER TABLE b ADD v INT; CREATE TABLE c LIKE a");
+  await must("start-task", "--until", `${end?.["File"]}:${end?.["Position"]}`, file);
+  await expect.poll(() => why("ends"), patience).toContain("Finished");
+  expect(await why("ends")).toMatch(/26107.*`a`/);
+  expect(await why("ends")).not.toMatch(/`[bc]`/);
+  await must("stop-task", "ends");
+});
+
+test("a merged table that was given up during its copy is not added on top of its rows", async () => {
+  const { from, to, must } = live;
+  await from.query(`CREATE DATABASE twice; USE twice; CREATE TABLE a (id INT PRIMARY KEY); CREATE TABLE b LIKE a;
+    INSERT b SELECT seq FROM seq_1_to_3000`);
+  const routes = { r: { "schema-pattern": "twice", "table-pattern": "?", "target-schema": "twice", "target-table": "a" } };
+  const file = (...tables: string[]) => live.file("twice", tables, { routes });
+  await must("start-task", await file("a"));
+  await live.applied("twice");
+  {
+    await using locker = await openSql(live.target);
+    await locker.query("BEGIN; INSERT twice.a VALUES (3000)");
+    await must("update-task", await file("a", "b"));
+    await expect.poll(() => live.ids("twice.a"), patience).toContain(1);
+    await must("update-task", await file("a"));
+  }
+  await expect.poll(() => to.query("SELECT id FROM dm_meta.twice_former_scope"), patience).toEqual([]);
+  await expect(must("update-task", await file("a", "b"))).rejects.toThrow("code=38151");
+  await must("stop-task", "twice");
+});

@@ -37,6 +37,7 @@ export async function handOverStatements(servers: Servers, split: Split, id: str
 
   const meta = (suffix: string) => metaTable(config.metaSchema, config.name, suffix);
   const source = textLiteral(config.sourceId);
+  const prefix = addedIdPrefix(config);
   const places = new Set(records.map(({ schema, table }) => `cp_schema = ${textLiteral(schema)} AND cp_table = ${textLiteral(table)}`));
   const byTable = ["syncer_checkpoint", "copy_table", "copy_chunk"].map(meta);
   const hasWarnings = (await rowsIfThere(target, `SELECT 1 FROM ${metaName(config, "row_warning")} LIMIT 0`, signal)) !== null;
@@ -49,7 +50,9 @@ export async function handOverStatements(servers: Servers, split: Split, id: str
       ]),
     ),
     ...others.map((table) => `UPDATE IGNORE ${table} SET id = ${source} WHERE id = '${id}'`),
-    ...[...byTable, ...others].map((table) => `DELETE FROM ${table} WHERE id LIKE '${addedIdPrefix(config)}%'`),
+    // Tables that were given up keep their rows, so a record under the bare prefix tells a later addition.
+    `UPDATE IGNORE ${meta("copy_table")} SET id = '${prefix}' WHERE id LIKE '${prefix}_%' AND cp_table <> '' AND state <> 'waiting'`,
+    ...[...byTable, ...others].map((table) => `DELETE FROM ${table} WHERE id LIKE '${prefix}_%'`),
     `DELETE FROM ${meta("former_scope")} WHERE number IN (${former.map(({ number }) => number).join(", ")})`,
   ];
 }

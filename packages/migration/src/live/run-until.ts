@@ -9,6 +9,7 @@ import { loggedSeconds, positionAtTime, secondsOf } from "../sync/start-time.ts"
 import type { ReplicationOptions } from "./addition.ts";
 import { isPast, parseUntil } from "./core/until.ts";
 import { createGate } from "./gate.ts";
+import { compareAtEnd } from "./last-comparison.ts";
 import { connect } from "./servers.ts";
 import { streamEnded, type UnitRunner } from "./unit-runner.ts";
 
@@ -25,6 +26,7 @@ export async function runUntil(options: ReplicationOptions, runner: UnitRunner, 
   if (unit.flushed === null || !isEnd(unit.flushed)) throw streamEnded(config);
   const furthest = await withCopy(options, unit.flushed, signal);
   if (isPast(furthest, until.position)) throw dmErrors.untilPassed([text, formatPosition(furthest)]);
+  await compareAtEnd(options, unit, unit.flushed, signal);
 }
 
 /** Ends before the first transaction that is not older, which is where `--start-time` begins. */
@@ -48,6 +50,7 @@ async function runUntilTime(options: ReplicationOptions, runner: UnitRunner, tex
   if (unit.flushed === null || !(wasIdle || hasMetLater)) throw streamEnded(config);
   const furthest = await withCopy(options, unit.flushed, signal);
   if (await includesTime(options, source, text, furthest, signal)) throw dmErrors.untilPassed([text, formatPosition(furthest)]);
+  await compareAtEnd(options, unit, unit.flushed, signal);
 }
 
 /** Whether a transaction from that time on ends at or before `end`. */

@@ -21,6 +21,7 @@ import { versionRisks } from "../check/core/generated-risks.ts";
 import { keyOrderRisks, memberCascadeRisks, missedCascadeRisks, staleDeleteRisks } from "../check/core/missed-cascades.ts";
 import { cascadeRisks, memberRisks, partitionRisks, valueRisks } from "../check/core/value-risks.ts";
 import { readRoutedSchemas, schemaRisks } from "../check/schema-defaults.ts";
+import { writtenTableRisks } from "../check/target-contents.ts";
 import { compareDefinition, type Shown, showTable } from "../compare/definitions.ts";
 import { listTables, logsCascades } from "../copy/source.ts";
 import { dmErrors, isServerFault } from "../errors.ts";
@@ -91,6 +92,7 @@ export class DefinitionGuard {
   /** Where the turns go on among the known tables. */
   #routineAt = 0;
   #isListed = false;
+  #replication: Replication | null = null;
   #onApplied: (() => void) | null = null;
 
   constructor(world: World, log: Logger, endpoints: Endpoints, rowWarnings: RowWarnings) {
@@ -142,6 +144,7 @@ export class DefinitionGuard {
   }
 
   async watch(replication: Replication, signal: AbortSignal): Promise<never> {
+    this.#replication = replication;
     await using beside = new TaskGroup(signal);
     const { target, foldName } = replication;
     const report = (warnings: readonly CodedError[]) => {
@@ -151,6 +154,24 @@ export class DefinitionGuard {
     const written = () => this.#writtenTables(replication);
     beside.spawn((own) => watchTarget({ clock: this.#world.clock, log: this.#log, target, foldName, written, report }, own));
     return await this.#watchDefinitions(replication, beside.signal);
+  }
+
+  /** After replication has ended for good. Tables that the source `hasChanged` since cannot be compared. */
+  async finish(hasChanged: (schema: string, table: string) => boolean, signal: AbortSignal): Promise<void> {
+    if (this.#replication === null) return;
+    const { tables, foldName } = this.#replication;
+    const unchanged: Replication["tables"] = {
+      isWanted: (schema, table) => tables.isWanted(schema, table) && !hasChanged(schema, table),
+      hasLoggedCascades: (source, own) => tables.hasLoggedCascades(source, own),
+    };
+    const replication = { ...this.#replication, tables: unchanged, hasApplied: () => true };
+    const left = [...this.#marked.values()].filter(({ schema, name }) => tables.isWanted(schema, name) && hasChanged(schema, name));
+    do await this.#round(replication, false, [], signal);
+    while (this.#marked.size > 0);
+    this.mark(left);
+    await using target = await this.#connect("target", signal);
+    const { sameTables, programs } = await writtenTableRisks(target, this.#writtenTables(replication), foldName, signal, textOf);
+    this.#targetWarnings = [...sameTables, ...programs];
   }
 
   /** The quoted names of the target's tables that replication writes. */

@@ -97,6 +97,8 @@ export interface SyncUnit extends Unit {
   readonly flushed: Position | null;
   /** Afterwards, the status says `synced` only if all that the source had committed at this call is applied. */
   confirmSynced(): Promise<void>;
+  /** Once it has ended for good, brings the status up to date, except for the tables that the source `hasChanged` since. */
+  compareDefinitions(hasChanged: (schema: string, table: string) => boolean, signal: AbortSignal): Promise<void>;
   /** Runs `binlog skip | replace | inject | revert | list` and returns the text to display. Works after the unit has stopped. */
   handleError(command: OperatorCommand): Promise<string>;
   /** Runs `binlog-schema` and returns the text to display. Works after the unit has stopped. */
@@ -199,6 +201,10 @@ class Syncer implements SyncUnit {
 
   confirmSynced(): Promise<void> {
     return this.#progress.confirmSynced();
+  }
+
+  compareDefinitions(hasChanged: (schema: string, table: string) => boolean, signal: AbortSignal): Promise<void> {
+    return this.#definitions.finish(hasChanged, signal);
   }
 
   status(): UnitStatus {
