@@ -550,6 +550,9 @@ class FencedTarget implements Target {
     this.#open.add(connection);
     try {
       await connection.execute("SET SESSION TRANSACTION ISOLATION LEVEL READ COMMITTED", signal);
+      // It would turn a long list of rows into a join, which may search a poor index once for each. Older versions lack the setting.
+      if (this.flavor === "mariadb")
+        await connection.execute("SET SESSION in_predicate_conversion_threshold = 0", signal).catch(ignoreServerRefusal);
       await this.#control.run(
         (control) =>
           control.execute(
