@@ -12,7 +12,7 @@ export const liveErrors = {
   addedTableHasRows: master(
     38151,
     (table: string, target: string) => `cannot copy the history of ${table}: ${target} in the target already has rows`,
-    "Please empty or drop that table, then repeat the command. If its rows are up to date, use `update-task --no-history`.",
+    "If other tables are merged into it, please keep their rows: use `update-task --no-history`, then `validation repair --all-rows`. Otherwise empty or drop it, and repeat the command. If its rows are up to date, use `update-task --no-history`.",
   ),
   addedTableCascades: master(
     38152,
