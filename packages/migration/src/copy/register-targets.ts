@@ -4,11 +4,11 @@ import type { SubtaskConfig } from "../config/subtask-config.ts";
 import { dmErrors } from "../errors.ts";
 import type { Route } from "../filter/core/router.ts";
 import { isIdOfAny } from "../live/saved-scopes.ts";
-import { hasRows } from "../live/servers.ts";
 import { storeWarning, surplusKey } from "../target/row-warning-store.ts";
 import type { CopyRun } from "./copy-run.ts";
 import { saveAll } from "./copy-store.ts";
 import { targetName } from "./structures.ts";
+import { isFilled } from "./table-place.ts";
 
 /**
  * Warns of rows that a table had before the task came to it. The precheck does too, but it may have run long ago, or through a route that
@@ -23,8 +23,9 @@ export async function registerTargets(
   const routes = new Map(tables.map(({ route }) => [targetName(route), route]));
   const begun = new Set(tables.flatMap(({ route, isFresh }) => (isFresh ? [] : targetName(route))));
   let subtasks: readonly SubtaskConfig[] | undefined;
-  for (const [place, { schema, table }] of routes) {
-    if (begun.has(place) || !(await hasRows({ query: (sql) => target.queryTable(sql, signal) }, place, signal))) continue;
+  for (const [place, route] of routes) {
+    if (begun.has(place) || !(await isFilled(run, { route }, signal))) continue;
+    const { schema, table } = route;
     // The source that came first has looked, and the rows may be its own. One that has left the task may be this one under another id.
     const writers = await store.otherSources(schema, table, signal);
     if (writers.length > 0) subtasks ??= await run.subtasks();

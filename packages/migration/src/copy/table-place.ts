@@ -156,7 +156,7 @@ export async function clearTable(run: CopyRun, table: CopyTable, signal: AbortSi
   table.bytes = 0;
 }
 
-function isFilled({ target }: CopyRun, { route }: CopyTable, signal: AbortSignal): Promise<boolean> {
+export function isFilled({ target }: Pick<CopyRun, "target">, { route }: Pick<CopyTable, "route">, signal: AbortSignal): Promise<boolean> {
   return hasRows({ query: (sql) => target.queryTable(sql, signal) }, targetName(route), signal);
 }
 

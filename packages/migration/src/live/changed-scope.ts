@@ -38,13 +38,13 @@ export async function settleScope(servers: Servers): Promise<ScopeChanges> {
   const added = hasRun ? await tablesOf(servers, unannounced) : [];
   // An empty database is created by a copy, and a table that is gone by now may have taken the place of a kept one.
   const mayAdd = hasRun && former.length === 0 && !others.every((scope) => onlyNarrows(scope, config));
-  if (added.length > 0 || (mayAdd && (await obstacleTo(servers, split)) === null)) {
+  if (added.length > 0 || mayAdd) {
     const obstacle = former.length > 0 ? "other tables are being added" : await obstacleTo(servers, split);
-    if (obstacle !== null) {
+    if (obstacle !== null && added.length > 0) {
       if (others.length === used.length) await saveScope(target, config, "used_scope", signal);
       return { former, warnings: added.map(({ from }) => dmErrors.uncopiedTable([from, obstacle])) };
     }
-    for (const scope of others) await saveScope(target, { ...config, ...scope }, "former_scope", signal);
+    if (obstacle === null) for (const scope of others) await saveScope(target, { ...config, ...scope }, "former_scope", signal);
   }
   await acceptScope(target, config, signal);
   return { former: await loadFormer(), warnings: [] };

@@ -69,9 +69,8 @@ async function openSync(context: UnitContext, supervisor: Supervisor): Promise<U
 }
 
 /** A target that has only lost its last commits still knows the source, and its records still fit its rows. */
-async function refuseLostProgress(context: UnitContext): Promise<void> {
-  const { config, start, formerCheckpoint = "" } = context;
-  if (formerCheckpoint === "" || (await hasCheckpoint(context))) return;
+async function refuseLostProgress(context: UnitContext, formerCheckpoint: string): Promise<void> {
+  const { config, start } = context;
   // Such a task would start again at the source's end.
   if (config.mode === "incremental" && start.startTime === "" && !hasStartPosition(config)) throw dmErrors.startLost([formerCheckpoint]);
   if (!(await hasRecord(context, "fence", "TRUE"))) throw dmErrors.progressLost([quoteIdentifier(config.metaSchema)]);
@@ -79,9 +78,12 @@ async function refuseLostProgress(context: UnitContext): Promise<void> {
 
 /** Where a run begins: with Sync when that has left a checkpoint in the target. */
 export const firstStep: FirstStep = async (steps, context) => {
-  await refuseLostProgress(context);
+  const { formerCheckpoint = "" } = context;
   const sync = steps.indexOf("sync");
-  return sync > 0 && (await hasCheckpoint(context)) ? sync : 0;
+  if (sync <= 0 && formerCheckpoint === "") return 0;
+  if (await hasCheckpoint(context)) return Math.max(sync, 0);
+  if (formerCheckpoint !== "") await refuseLostProgress(context, formerCheckpoint);
+  return 0;
 };
 
 const hasCheckpoint = (context: UnitContext) => hasRecord(context, "syncer_checkpoint", "is_global = 1");
