@@ -41,16 +41,20 @@ export class ShortInputError extends Error {
 
 export class ByteReader {
   readonly input: Uint8Array;
-  readonly #view: DataView;
+  #madeView: DataView | null = null;
   readonly #end: number;
   #offset: number;
 
   constructor(input: Uint8Array, start = 0, end = input.length) {
     if (start < 0 || end > input.length || start > end) throw new RangeError(`no such range: ${start}..${end} of ${input.length}`);
     this.input = input;
-    this.#view = new DataView(input.buffer, input.byteOffset, input.byteLength);
     this.#offset = start;
     this.#end = end;
+  }
+
+  /** Making one costs more than the few small integers that most readers are asked for. */
+  get #view(): DataView {
+    return (this.#madeView ??= new DataView(this.input.buffer, this.input.byteOffset, this.input.byteLength));
   }
 
   get offset(): number {
@@ -69,30 +73,28 @@ export class ByteReader {
   }
 
   u8(): number {
-    return this.#view.getUint8(this.skip(1));
+    return this.input[this.skip(1)] as number;
   }
   i8(): number {
     return this.#view.getInt8(this.skip(1));
   }
   u16(): number {
-    return this.#view.getUint16(this.skip(2), true);
+    return this.#uint(2);
   }
   i16(): number {
     return this.#view.getInt16(this.skip(2), true);
   }
   u24(): number {
-    const at = this.skip(3);
-    return this.#view.getUint16(at, true) | (this.#view.getUint8(at + 2) << 16);
+    return this.#uint(3);
   }
   u32(): number {
-    return this.#view.getUint32(this.skip(4), true);
+    return this.#uint(4);
   }
   i32(): number {
     return this.#view.getInt32(this.skip(4), true);
   }
   u48(): number {
-    const at = this.skip(6);
-    return this.#view.getUint32(at, true) + this.#view.getUint16(at + 4, true) * 0x1_0000_0000;
+    return this.#uint(6);
   }
   u64(): bigint {
     return this.#view.getBigUint64(this.skip(8), true);
@@ -119,7 +121,13 @@ export class ByteReader {
   uintBe(width: number): number {
     const at = this.skip(width);
     let value = 0;
-    for (let i = 0; i < width; i++) value = value * 256 + this.#view.getUint8(at + i);
+    for (let i = 0; i < width; i++) value = value * 256 + (this.input[at + i] as number);
+    return value;
+  }
+  #uint(width: number): number {
+    const at = this.skip(width);
+    let value = 0;
+    for (let i = width - 1; i >= 0; i--) value = value * 256 + (this.input[at + i] as number);
     return value;
   }
 
@@ -131,7 +139,9 @@ export class ByteReader {
   /** A copy of the next `count` bytes: may be kept. */
   copy(count: number): Uint8Array {
     const at = this.skip(count);
-    return copyBytes(this.input, at, at + count);
+    const copy = new Uint8Array(count);
+    copyInto(copy, 0, this.input, at, at + count);
+    return copy;
   }
   rest(): Uint8Array {
     return this.bytes(this.left);

@@ -12,7 +12,7 @@ import { dmErrors } from "../errors.ts";
 import type { RowFilter } from "../expression/core/expression-filter.ts";
 import type { SourceShards } from "../shard/source-shards.ts";
 import type { Applier } from "./applier.ts";
-import { BacklogHold, holdMsMax } from "./core/backlog-hold.ts";
+import { BatchDelay, delayMsMax } from "./core/batch-delay.ts";
 import { ChangeCounts } from "./core/change-counts.ts";
 import type { EventPlace, LogOrder } from "./core/log-order.ts";
 import type { Operators } from "./core/operators.ts";
@@ -84,7 +84,7 @@ const noChanges: ReadonlyMap<string, number> = new Map();
 
 export class LogReader {
   readonly #options: LogReaderOptions;
-  readonly #hold = new BacklogHold();
+  readonly #delay = new BatchDelay();
   readonly #limits: HoldLimits;
   readonly #prepared = new Map<string, { readonly rows: readonly PreparedRows[]; readonly bytes: number }>();
   #isStopAsked = false;
@@ -127,16 +127,13 @@ export class LogReader {
           progress.blocker = null;
           const stopped = await this.#handle(ready.value, signal);
           if (stopped) break;
-          this.#hold.noteArrival(ready.value.length);
+          this.#delay.noteArrival(ready.value.length);
           next = iterator.next();
           next.catch(() => {});
         }
         // Flush as soon as the applier is idle, so that batches grow with the load.
-        if (applier.isIdle && !this.#hold.isOn && (!applier.isPartial || applier.isOverfull)) {
-          this.#hold.release();
-          await applier.dispatch();
-        }
-        if (applier.isIdle && !this.#hold.isOn && applier.isFlushDue) await applier.flush();
+        if (applier.isIdle && !this.#delay.isOn && (!applier.isPartial || applier.isOverfull)) await this.#dispatch();
+        if (applier.isIdle && !this.#delay.isOn && applier.isFlushDue) await applier.flush();
         progress.notePending();
       }
       await applier.drain();
@@ -147,7 +144,12 @@ export class LogReader {
     }
   }
 
-  /** The next events, or null when the batch in flight is done, a hold has ended or someone called. */
+  #dispatch(): Promise<void> {
+    this.#delay.release();
+    return this.#options.applier.dispatch();
+  }
+
+  /** The next events, or null when the batch in flight is done, a delay has ended or someone called. */
   async #either<T>(next: Promise<T>): Promise<T | null> {
     const { applier } = this.#options;
     const called = Promise.withResolvers<null>();
@@ -156,11 +158,11 @@ export class LogReader {
     const waits: Promise<T | null>[] = [next, called.promise];
     // The checkpoint and the lag must be updated even if no further event arrives.
     if (!applier.isIdle) waits.push(applier.settled.then(() => null));
-    const endHold = () => {
-      this.#hold.release();
+    const endDelay = () => {
+      this.#delay.release();
       called.resolve(null);
     };
-    const timer = this.#hold.isOn ? this.#options.clock.timer(holdMsMax, endHold) : null;
+    const timer = this.#delay.isOn ? this.#options.clock.timer(delayMsMax, endDelay) : null;
     try {
       return await Promise.race(waits);
     } finally {
@@ -186,7 +188,7 @@ export class LogReader {
       if (this.#transaction !== null) continue;
       if (event.end.file !== "" && !this.#isKnownHead(event))
         applier.advance({ end: event.end, gtid: null, rowsEvent: 0, changes: noChanges }, true);
-      if (applier.isFull) await applier.dispatch();
+      if (applier.isFull) await this.#dispatch();
       if (this.#isStopAsked) return true;
     }
     return false;
@@ -265,7 +267,7 @@ export class LogReader {
   #begin(event: BinlogEvent, gtid: string | null = null): Transaction {
     this.#transaction ??= {
       gtid,
-      start: { ...this.#startOf(event), gtidSet: event.end.gtidSet },
+      start: this.#startOf(event, event.end.gtidSet),
       outline: new TransactionOutline(),
       held: [],
       heldBytes: 0,
@@ -454,8 +456,8 @@ export class LogReader {
     return { start: this.#startOf(event), end: event.end, gtid: this.#transaction?.gtid ?? null };
   }
 
-  #startOf(event: BinlogEvent): Position {
-    return { file: event.end.file === "" ? this.#file : event.end.file, offset: event.startOffset, gtidSet: null };
+  #startOf(event: BinlogEvent, gtidSet: Position["gtidSet"] = null): Position {
+    return { file: event.end.file === "" ? this.#file : event.end.file, offset: event.startOffset, gtidSet };
   }
 
   /**

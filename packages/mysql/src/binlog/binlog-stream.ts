@@ -4,6 +4,7 @@
  * After a lost connection, the stream resumes from the last complete transaction and skips the events that it has already
  * delivered, so the reader sees every event once and in order.
  */
+
 import { Backoff, ByteWriter, Channel, type World } from "@skein/base";
 import type { MysqlEndpoint } from "../client/authenticate.ts";
 import { openSocketConnection, type SocketConnection } from "../client/connection.ts";
@@ -20,6 +21,7 @@ import { eventType } from "./core/event-types.ts";
 import type { BinlogEvent } from "./core/events.ts";
 import { MalformedBinlogError } from "./core/malformed.ts";
 import { firstOffset, type Position } from "./core/position.ts";
+import { RawBatch } from "./core/raw-batch.ts";
 import { logOwner } from "./log-owner.ts";
 import { binlogTools, eventBytesMaxDefault, unpackPayload } from "./tools.ts";
 
@@ -62,11 +64,6 @@ const offset32Max = 0xffff_ffff;
 const passingErrors: ReadonlySet<number> = new Set([
   1040, 1053, 1077, 1079, 1158, 1159, 1160, 1161, 1203, 1317, 1927, 2006, 2013, 3159, 4031,
 ]);
-
-interface RawBatch {
-  readonly packets: readonly Buffer[];
-  readonly sizeBytes: number;
-}
 
 /**
  * Batches of events as they arrive. Errors: coded 36069 when the source refuses, sends what cannot be read, or cannot be
@@ -268,9 +265,9 @@ export async function* openRawStream(
       connection.socket.send(framePacket(registerPacket(options.serverId, endpoint.port), 0), answer.registration);
     connection.socket.send(framePacket(dumpPacket(connection, from, options, byGtid), 0), answer);
     watch = watchSilence(world, connection, answer, heartbeatMs);
-    for await (const { packets } of channel) {
+    for await (const batch of channel) {
       answer.resumeWhenDrained();
-      yield { packets, decoder, isFar };
+      yield { packets: batch.events(), decoder, isFar };
     }
   } finally {
     watch?.cancel();
@@ -394,8 +391,7 @@ class DumpAnswer implements Answer {
   readonly #clock: World["clock"];
   readonly #gatherMs: number;
   #readAtMs = Number.NEGATIVE_INFINITY;
-  #packets: Buffer[] = [];
-  #sizeBytes = 0;
+  #batch = new RawBatch();
   #waiting: RawBatch[] = [];
   packetCount = 0;
   isPaused = false;
@@ -411,8 +407,7 @@ class DumpAnswer implements Answer {
     this.packetCount++;
     const first = bytes[start];
     if (first === 0) {
-      this.#packets.push(bytes.subarray(start + 1, end));
-      this.#sizeBytes += end - start;
+      this.#batch.add(bytes, start, end);
       return false;
     }
     this.onChunkEnd();
@@ -431,10 +426,9 @@ class DumpAnswer implements Answer {
   #failure: Error | undefined;
 
   onChunkEnd(): void {
-    if (this.#packets.length === 0) return;
-    const batch: RawBatch = { packets: this.#packets, sizeBytes: this.#sizeBytes };
-    this.#packets = [];
-    this.#sizeBytes = 0;
+    const batch = this.#batch;
+    if (batch.isEmpty) return;
+    this.#batch = new RawBatch();
     if (this.#waiting.length === 0 && this.#channel.trySend(batch)) return this.#gatherAfter(batch);
     this.#waiting.push(batch);
     this.isPaused = true;

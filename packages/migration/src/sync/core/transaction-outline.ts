@@ -20,7 +20,8 @@ export class TransactionOutline {
   #rowsEvents = 0;
   /** Oldest first. ORMs set one with a new name for each row of an import, and servers do not log the release. */
   readonly #savepoints: Savepoint[] = [];
-  readonly #latestByName = new Map<string, Savepoint>();
+  /** Most transactions have no savepoint, and a map is costly to make. */
+  #latestByName: Map<string, Savepoint> | null = null;
   readonly #undone: Ranges = [];
   readonly #doubted: Ranges = [];
 
@@ -46,11 +47,11 @@ export class TransactionOutline {
       .normalize("NFD")
       .replaceAll(/[\u0300-\u036f]/g, "")
       .toLowerCase();
-    const known = this.#latestByName.get(name);
+    const known = this.#latestByName?.get(name);
     if (verb === "savepoint") {
       this.#set({ name, rowsEvents: this.#rowsEvents, firstRowsEvents: known?.firstRowsEvents ?? this.#rowsEvents });
     } else if (known !== undefined) {
-      for (const ended of this.#savepoints.splice(this.#savepoints.lastIndexOf(known))) this.#latestByName.delete(ended.name);
+      for (const ended of this.#savepoints.splice(this.#savepoints.lastIndexOf(known))) this.#latestByName?.delete(ended.name);
       if (verb.startsWith("release")) return;
       this.#set(known);
       addRange(this.#undone, known.rowsEvents + 1, this.#rowsEvents);
@@ -71,7 +72,7 @@ export class TransactionOutline {
 
   #set(savepoint: Savepoint): void {
     this.#savepoints.push(savepoint);
-    this.#latestByName.set(savepoint.name, savepoint);
+    (this.#latestByName ??= new Map()).set(savepoint.name, savepoint);
   }
 }
 

@@ -27,6 +27,8 @@ const artificialFlag = 0x20;
 const ignorableFlag = 0x80;
 /** Table maps that are remembered. */
 const tablesMax = 4096;
+/** The CRC-32 of any bytes that are followed by their own. */
+const crcResidue = 0x2144_df1c;
 
 /** A compressed transaction. The caller unpacks it and passes its events to `decodeInner`. */
 export interface Payload {
@@ -95,21 +97,19 @@ export class BinlogDecoder {
 
   /** Decodes one complete event. The result borrows the bytes. Throws MalformedBinlogError. */
   decode(bytes: Buffer): BinlogEvent | Payload {
-    return this.#guarded(() => this.#decode(bytes, true));
+    return this.#guarded(bytes, true);
   }
 
   /** An event of a compressed transaction: no checksum, no place of its own. */
   decodeInner(bytes: Buffer): BinlogEvent {
-    return this.#guarded(() => {
-      const event = this.#decode(bytes, false);
-      if (event.kind === "payload") throw new MalformedBinlogError("a nested compressed transaction");
-      return event;
-    });
+    const event = this.#guarded(bytes, false);
+    if (event.kind === "payload") throw new MalformedBinlogError("a nested compressed transaction");
+    return event;
   }
 
-  #guarded<T>(run: () => T): T {
+  #guarded(bytes: Buffer, isOuter: boolean): BinlogEvent | Payload {
     try {
-      return run();
+      return this.#decode(bytes, isOuter);
     } catch (error) {
       if (error instanceof MalformedBinlogError) throw error;
       if (error instanceof ShortInputError || error instanceof RangeError || error instanceof TypeError) {
@@ -121,42 +121,37 @@ export class BinlogDecoder {
 
   #decode(bytes: Buffer, isOuter: boolean): BinlogEvent | Payload {
     if (bytes.length < headerBytes) throw new MalformedBinlogError(`an event of ${bytes.length} bytes`);
-    const type = bytes[4] as number;
-    const sizeBytes = bytes.readUInt32LE(9);
+    const header = new ByteReader(bytes);
+    const timestamp = header.u32();
+    const type = header.u8();
+    const serverId = header.u32();
+    const sizeBytes = header.u32();
+    const endOffset = header.u32();
+    const flags = header.u16();
     if (sizeBytes !== bytes.length) throw new MalformedBinlogError(`an event declares ${sizeBytes} bytes but has ${bytes.length}`);
-    const flags = bytes.readUInt16LE(17);
     let end = bytes.length;
     // It decides whether its own checksum is verified.
     if (type === eventType.format) this.#format = parseFormat(bytes);
     if (isOuter && this.#format.hasChecksums) {
       end -= 4;
       if (end < headerBytes) throw new MalformedBinlogError("an event without its checksum");
-      this.#verify(bytes, end);
+      this.#verify(bytes);
     }
     const before = this.#offset;
-    if (isOuter) this.#advance(type, flags, bytes.readUInt32LE(13), sizeBytes);
+    if (isOuter) this.#advance(type, flags, endOffset, sizeBytes);
     // A stream omits unrequested events, so derive the start from this event's end.
     const startOffset = isOuter ? Math.max(before, this.#offset - sizeBytes) : this.#payloadStart;
     if (type === eventType.transactionPayload) this.#payloadStart = startOffset;
-    const context: Context = {
-      timestamp: bytes.readUInt32LE(0),
-      serverId: bytes.readUInt32LE(5),
-      sizeBytes,
-      startOffset,
-      flags,
-      type,
-    };
-    return this.#body(type, bytes.subarray(headerBytes, end), context);
+    return this.#body(type, bytes.subarray(headerBytes, end), { timestamp, serverId, sizeBytes, startOffset, flags, type });
   }
 
-  #verify(bytes: Buffer, end: number): void {
-    const expected = bytes.readUInt32LE(end);
-    if (this.#tools.crc32(bytes.subarray(0, end)) === expected) return;
+  #verify(bytes: Buffer): void {
+    if (this.#tools.crc32(bytes) === crcResidue) return;
     // An open log's "in use" flag is set after the checksum is computed.
     if (bytes[4] === eventType.format && ((bytes[17] as number) & 1) === 1) {
-      const closed = Buffer.from(bytes.subarray(0, end));
+      const closed = Buffer.from(bytes);
       closed[17] = (closed[17] as number) & 0xfe;
-      if (this.#tools.crc32(closed) === expected) return;
+      if (this.#tools.crc32(closed) === crcResidue) return;
     }
     throw new MalformedBinlogError("binlog checksum mismatch, data may be corrupted");
   }
@@ -213,7 +208,7 @@ export class BinlogDecoder {
   #body(type: number, body: Buffer, context: Context): BinlogEvent | Payload {
     switch (type) {
       case eventType.tableMap: {
-        // Most events are table maps and rows. Spreading their facts would take a fifth of the time to decode them.
+        // The events of every transaction name their facts, since spreading them would take a fifth of the time to decode.
         const { timestamp, serverId, sizeBytes, startOffset, end, endsTransaction } = this.#facts(context, false);
         return { kind: "tableMap", table: this.#tableMap(body), timestamp, serverId, sizeBytes, startOffset, end, endsTransaction };
       }
@@ -244,7 +239,8 @@ export class BinlogDecoder {
         return this.#query(Buffer.concat([body.subarray(0, 13), body.subarray(26)]), context, false);
       case eventType.xid: {
         const xid = body.readBigUInt64LE(0);
-        return { kind: "xid", xid, ...this.#facts(context, this.#complete()) };
+        const { timestamp, serverId, sizeBytes, startOffset, end, endsTransaction } = this.#facts(context, this.#complete());
+        return { kind: "xid", xid, timestamp, serverId, sizeBytes, startOffset, end, endsTransaction };
       }
       case eventType.gtid:
       case eventType.anonymousGtid:
@@ -396,7 +392,26 @@ export class BinlogDecoder {
     this.#pendingGtid = fields.gtid;
     // MariaDB's GTID event is its BEGIN too.
     this.#inTransaction = context.type === eventType.mariadbGtid && !fields.isStandalone;
-    return { kind: "gtid", ...fields, ...this.#facts(context, false) };
+    const { timestamp, serverId, sizeBytes, startOffset, end, endsTransaction } = this.#facts(context, false);
+    return {
+      kind: "gtid",
+      gtid: fields.gtid,
+      commitTimestampUs: fields.commitTimestampUs,
+      originalCommitTimestampUs: fields.originalCommitTimestampUs,
+      lastCommitted: fields.lastCommitted,
+      sequenceNumber: fields.sequenceNumber,
+      commitId: fields.commitId,
+      isStandalone: fields.isStandalone,
+      isDdl: fields.isDdl,
+      alterPhase: fields.alterPhase,
+      transactionBytes: fields.transactionBytes,
+      timestamp,
+      serverId,
+      sizeBytes,
+      startOffset,
+      end,
+      endsTransaction,
+    };
   }
 
   #previous(gtidSet: GtidSet, context: Context): BinlogEvent {

@@ -7,7 +7,9 @@ import { MalformedBinlogError } from "./malformed.ts";
 
 export type GtidFields = Omit<GtidEvent, keyof import("./events.ts").EventFacts | "kind">;
 
+/** Has every field, because a spread that adds one is slow. */
 const nothing = {
+  gtid: null,
   commitTimestampUs: null,
   originalCommitTimestampUs: null,
   lastCommitted: null,

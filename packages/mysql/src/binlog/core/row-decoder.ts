@@ -219,8 +219,8 @@ class CompiledDecoder implements RowDecoder {
 
   /** The numbers of the columns whose bit is set. */
   #present(bits: Uint8Array): readonly number[] {
-    const present = this.#all.filter((index) => (((bits[index >> 3] ?? 0) >> (index & 7)) & 1) === 1);
-    return present.length === this.#all.length ? this.#all : present;
+    const isSet = (index: number) => (((bits[index >> 3] ?? 0) >> (index & 7)) & 1) === 1;
+    return this.#all.every(isSet) ? this.#all : this.#all.filter(isSet);
   }
 
   /** Fills in omitted columns: unchanged ones in an after image, generated ones in a before image. */

@@ -5,15 +5,15 @@
 
 const bulkEventsMin = 128;
 /** Events of other tables never fill the batch. */
-const heldEventsMax = 40_000;
+const delayedEventsMax = 40_000;
 /** A stream that is silent for this long has no backlog. */
-export const holdMsMax = 10;
+export const delayMsMax = 10;
 
-export class BacklogHold {
+export class BatchDelay {
   #events = 0;
 
   get isOn(): boolean {
-    return this.#events > 0 && this.#events < heldEventsMax;
+    return this.#events > 0 && this.#events < delayedEventsMax;
   }
 
   noteArrival(eventCount: number): void {

@@ -1,5 +1,5 @@
 import { expect, test } from "vitest";
-import { BacklogHold } from "./backlog-hold.ts";
+import { BatchDelay } from "./batch-delay.ts";
 
 test.each([
   [[5, 100, 100], false],
@@ -7,7 +7,7 @@ test.each([
   [[900, 5], false],
   [[20_000, 20_000], false],
 ])("after arrivals of %j events, a batch is held: %s", (counts, isOn) => {
-  const hold = new BacklogHold();
-  for (const count of counts) hold.noteArrival(count);
-  expect(hold.isOn).toBe(isOn);
+  const delay = new BatchDelay();
+  for (const count of counts) delay.noteArrival(count);
+  expect(delay.isOn).toBe(isOn);
 });
