@@ -99,6 +99,25 @@ test("a task that ends by --until compares the definitions that the source has n
   await must("stop-task", "ends");
 });
 
+test("a table that the source alters after --until still counts as migrated", async () => {
+  const { from, to, must, why } = live;
+  await from.query(`CREATE DATABASE later; USE later; CREATE TABLE p (id INT PRIMARY KEY);
+    CREATE TABLE c (id INT PRIMARY KEY, FOREIGN KEY (id) REFERENCES p (id) ON DELETE CASCADE)`);
+  const file = await live.file("later", ["p", "c"]);
+  await must("start-task", file);
+  await live.applied("later");
+  await must("stop-task", "later");
+  await to.query("CREATE TRIGGER later.shift BEFORE INSERT ON later.p FOR EACH ROW SET NEW.id = NEW.id + 1");
+  await from.query("INSERT p VALUES (1)");
+  const [end] = await live.source.sql("SHOW MASTER STATUS");
+  await from.query("ALTER TABLE p ADD v INT");
+  await must("start-task", "--until", `${end?.["File"]}:${end?.["Position"]}`, file);
+  await expect.poll(() => why("later"), patience).toContain("Finished");
+  expect((await why("later")).match(/warning \d+/g)).toEqual(["warning 26112"]);
+  expect(await why("later")).toContain("tables that were not compared");
+  await must("stop-task", "later");
+});
+
 test("a merged table that was given up during its copy is not added on top of its rows", async () => {
   const { from, to, must } = live;
   await from.query(`CREATE DATABASE twice; USE twice; CREATE TABLE a (id INT PRIMARY KEY); CREATE TABLE b LIKE a;

@@ -145,14 +145,14 @@ function validationLines(subtask: SubTaskStatusMessage): string[] {
   return count === 0 ? [] : [`    rows that validation found to differ: ${count}`, `    next: dmctl validation repair ${subtask.name}`];
 }
 
-function warningLines({ warnings = { total: 0, first: [] }, detail }: SubTaskStatusMessage): string[] {
+function warningLines({ warnings = { total: 0, first: [] }, detail, stage }: SubTaskStatusMessage): string[] {
   const lines = warnings.first.flatMap(({ ErrCode, Message, Workaround }) => [
     `    warning ${ErrCode}: ${Message}`,
     `    next: ${Workaround}`,
   ]);
   const [hidden, uncompared] = [warnings.total - warnings.first.length, detail?.uncomparedTables ?? 0];
   if (hidden > 0) lines.push(`    further warnings, in the worker's log: ${hidden}`);
-  if (uncompared > 0) lines.push(`    tables that are not compared yet: ${uncompared}`);
+  if (uncompared > 0) lines.push(`    tables that ${stage === "Finished" ? "were not compared" : "are not compared yet"}: ${uncompared}`);
   return lines;
 }
 

@@ -93,6 +93,7 @@ export class DefinitionGuard {
   #routineAt = 0;
   #isListed = false;
   #replication: Replication | null = null;
+  #hasChanged: ((schema: string, table: string) => boolean) | null = null;
   #onApplied: (() => void) | null = null;
 
   constructor(world: World, log: Logger, endpoints: Endpoints, rowWarnings: RowWarnings) {
@@ -156,19 +157,14 @@ export class DefinitionGuard {
     return await this.#watchDefinitions(replication, beside.signal);
   }
 
-  /** After replication has ended for good. Tables that the source `hasChanged` since cannot be compared. */
+  /** After replication has ended for good. Tables that the source `hasChanged` since cannot be compared, and keep their warnings. */
   async finish(hasChanged: (schema: string, table: string) => boolean, signal: AbortSignal): Promise<void> {
     if (this.#replication === null) return;
-    const { tables, foldName } = this.#replication;
-    const unchanged: Replication["tables"] = {
-      isWanted: (schema, table) => tables.isWanted(schema, table) && !hasChanged(schema, table),
-      hasLoggedCascades: (source, own) => tables.hasLoggedCascades(source, own),
-    };
-    const replication = { ...this.#replication, tables: unchanged, hasApplied: () => true };
-    const left = [...this.#marked.values()].filter(({ schema, name }) => tables.isWanted(schema, name) && hasChanged(schema, name));
+    const replication = { ...this.#replication, hasApplied: () => true };
+    const { foldName } = replication;
+    this.#hasChanged = hasChanged;
     do await this.#round(replication, false, [], signal);
-    while (this.#marked.size > 0);
-    this.mark(left);
+    while (this.#nextMarked().size > 0);
     await using target = await this.#connect("target", signal);
     const { sameTables, programs } = await writtenTableRisks(target, this.#writtenTables(replication), foldName, signal, textOf);
     this.#targetWarnings = [...sameTables, ...programs];
@@ -206,6 +202,11 @@ export class DefinitionGuard {
       }
       await clock.sleep(pollMs, signal);
     }
+  }
+
+  #nextMarked(): Map<string, PlaceName> {
+    const comparable = this.#marked.entries().filter(([, { schema, name }]) => this.#hasChanged?.(schema, name) !== true);
+    return new Map(comparable.take(roundTablesMax));
   }
 
   #nextInTurn(): PlaceName[] {
@@ -273,7 +274,7 @@ export class DefinitionGuard {
     for (const { schema, table, kind } of this.#isListed ? [] : await listTables(source, signal))
       if (kind !== "sequence" && tables.isWanted(schema, table)) this.mark([{ schema, name: table }]);
     this.#isListed = true;
-    const places = new Map(this.#marked.entries().take(roundTablesMax));
+    const places = this.#nextMarked();
     if (withWarned) for (const [key, { place }] of this.#warned) places.set(key, place);
     for (const place of routine) places.set(keyOf(place.schema, place.name), place);
     const read = [];
