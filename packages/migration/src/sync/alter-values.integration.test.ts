@@ -371,6 +371,14 @@ describe("the rows of a table", () => {
     ]);
   });
 
+  test("show a lost delete if the event filters are for other tables", async () => {
+    const config = await prepare(source, target, { copied: numbered(3), logged: "DO 0" });
+    await target.sql("INSERT d.t VALUES (9, 9)");
+    const rule = { schemaPattern: "d", events: ["truncate table"], sqlPatterns: [], action: "Ignore" as const };
+    expect(await warningsOf({ ...config, filters: [{ ...rule, tablePattern: "t" }] })).toEqual([]);
+    expect(await warningsOf({ ...config, filters: [{ ...rule, tablePattern: "log" }] })).toMatchObject([{ code: 36174 }]);
+  });
+
   test("are sampled if it is large, also if the target has none", async () => {
     const config = await prepare(source, target, { copied: numbered(22_100), logged: "DO 0" });
     await target.sql("TRUNCATE d.t");

@@ -3,6 +3,7 @@
 import type { Pairing } from "../compare/catalog.ts";
 import { nameOf } from "../compare/core/compared-table.ts";
 import type { SubtaskConfig } from "../config/subtask-config.ts";
+import type { EventFilter } from "../filter/core/event-filter.ts";
 import { isPlainName } from "../filter/core/name-pattern.ts";
 import type { TaskSubtasks } from "../shard/key-collisions.ts";
 import { textLiteral, textOf } from "../target/core/meta-tables.ts";
@@ -13,13 +14,16 @@ interface Task {
   readonly config: SubtaskConfig;
   readonly subtasks: TaskSubtasks | undefined;
   readonly target: Target;
+  readonly eventFilter: EventFilter;
   readonly tables: Pick<Tables, "originOf">;
 }
 
 /** Other tasks and sources, tables that are dropped or being added, and ignored statements leave such rows. */
 export async function mayHaveOthersRows(task: Task, { id, sources }: Pairing, signal: AbortSignal): Promise<boolean> {
-  const { config, subtasks, tables } = task;
-  if (config.shardMode !== "" || config.filters.length > 0 || ((await subtasks?.())?.length ?? 1) > 1) return true;
+  const { config, subtasks, tables, eventFilter } = task;
+  if (config.shardMode !== "" || ((await subtasks?.())?.length ?? 1) > 1) return true;
+  const isFiltered = sources.some(({ schema, name }) => eventFilter.hasRulesFor(schema, name));
+  if (isFiltered) return true;
   if (sources.every((source) => nameOf(source) === id)) return false;
   const wasEmpty = config.mode === "all" && sources.every(({ schema, name }) => !tables.originOf(schema, name).hadRows);
   return !wasEmpty || !onlyRenamesSchemas(config) || (await hasOtherTasks(task, signal));

@@ -14,13 +14,14 @@ import { canBeSampled, nameOf } from "../compare/core/compared-table.ts";
 import { describeDifference } from "../compare/core/rows.ts";
 import { SampleWindow } from "../compare/core/sample-window.ts";
 import { type Scope, scopeOfTask } from "../compare/core/scope.ts";
-import { type Confirmed, LiveComparison } from "../compare/live-comparison.ts";
+import { type Confirmed, LiveComparison, type LiveOptions } from "../compare/live-comparison.ts";
 import { isSmall } from "../compare/row-comparer.ts";
 import { countRows, type RowCounts } from "../compare/row-counts.ts";
 import { createServers, type Servers } from "../compare/servers.ts";
 import { settle } from "../compare/task-comparison.ts";
 import type { SubtaskConfig } from "../config/subtask-config.ts";
 import { dmErrors, isServerFault } from "../errors.ts";
+import type { EventFilter } from "../filter/core/event-filter.ts";
 import type { Router } from "../filter/core/router.ts";
 import type { TaskSubtasks } from "../shard/key-collisions.ts";
 import { comparedKey, surplusKey } from "../target/row-warning-store.ts";
@@ -39,6 +40,7 @@ export interface RowGuardOptions {
   readonly warnings: RowWarnings;
   readonly target: Target;
   readonly router: Router;
+  readonly eventFilter: EventFilter;
   readonly tables: Pick<Tables, "isWanted" | "originOf">;
   readonly hasApplied: (position: Position) => boolean;
   /** Waits while the task is throttled. */
@@ -151,10 +153,11 @@ export class RowGuard {
       const isRebuilt = marks.some((mark) => mark.isRebuilt);
       const isWhole = (table.hasShortRanges && isRebuilt) || (await isSmall(servers, table, signal));
       const sample = isWhole ? undefined : isRebuilt ? new SampleWindow({ hasAllKeys: true }) : this.#turnsOf(id).window;
+      const sharesTarget = await mayHaveOthersRows(this.#options, pairing, signal);
       // One statement over a large table would keep the source's schema changes waiting, and every query behind them.
-      const finding = isWhole || canBeSampled(table) ? await this.#compare(servers, pairing, sample, signal) : "unknown";
+      const finding = isWhole || canBeSampled(table) ? await this.#compare(servers, pairing, { sample, sharesTarget }, signal) : "unknown";
       const isToCount = finding === "unknown" && sample?.turn === 0 && this.#options.warnings.get(comparedKey(id)) === null;
-      const counts = isToCount ? await this.#count(servers, pairing, signal) : null;
+      const counts = isToCount ? await this.#count(servers, pairing, sharesTarget, signal) : null;
       await this.#caughtUp(servers, signal);
       if (counts !== null && marks.every((mark) => this.#options.altered.isCurrent(mark))) await this.#reportCounts(id, counts, signal);
       this.#failures.delete(id);
@@ -169,9 +172,13 @@ export class RowGuard {
     }
   }
 
-  async #compare(servers: Servers, pairing: Pairing, sample: SampleWindow | undefined, signal: AbortSignal): Promise<Finding> {
+  async #compare(
+    servers: Servers,
+    pairing: Pairing,
+    { sample, sharesTarget }: Pick<LiveOptions, "sample" | "sharesTarget">,
+    signal: AbortSignal,
+  ): Promise<Finding> {
     const { world } = this.#options;
-    const sharesTarget = await mayHaveOthersRows(this.#options, pairing, signal);
     const ends = async () => [await this.#caughtUp(servers, signal)];
     const scopes = [this.#scope((id) => id === pairing.id)];
     const rest = (workedMs: number, own: AbortSignal) => this.#rest(workedMs, own);
@@ -188,10 +195,9 @@ export class RowGuard {
   }
 
   /** Null if the counts prove nothing. */
-  async #count(servers: Servers, pairing: Pairing, signal: AbortSignal): Promise<RowCounts | null> {
+  async #count(servers: Servers, pairing: Pairing, sharesTarget: boolean, signal: AbortSignal): Promise<RowCounts | null> {
     const scope = this.#scope((id) => id === pairing.id);
     const caughtUp = () => this.#caughtUp(servers, signal);
-    const sharesTarget = await mayHaveOthersRows(this.#options, pairing, signal);
     return await countRows({ world: this.#options.world, servers, scope, sharesTarget, caughtUp }, pairing, signal);
   }
 

@@ -435,7 +435,7 @@ class Syncer implements SyncUnit {
     const tracked = (schema: string, table: string) => (shards?.holds.isEmpty === false ? null : tables.current(schema, table));
     const replication = { tracked, target, foldName, router, filter, tables, filterRisks, hasApplied, isSharded: shards !== null };
     const { subtasks, pace } = this.#options;
-    const watched = { world, log, config, subtasks, warnings, target, router, tables, hasApplied, pace };
+    const watched = { world, log, config, subtasks, warnings, target, router, eventFilter, tables, hasApplied, pace };
     const rowGuard = altered === null ? null : new RowGuard({ ...watched, altered }, this.#rowGuard);
     this.#rowGuard = rowGuard;
     let hasMoved = false;
