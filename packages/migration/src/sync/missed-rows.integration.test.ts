@@ -85,6 +85,21 @@ describe.each([
     expect((await warningsOf({ ...config, filters })).map(({ code }) => code)).not.toContain(36173);
   });
 
+  test.each([
+    ["ENUM('é', '', 'b')", "VARCHAR(9)"],
+    ["SET('é', '', 'b')", "SET('é', '', 'b')"],
+    ["SET('é', '', 'b')", "VARCHAR(9)"],
+    ["SET('', 'é', 'b')", "VARCHAR(9)"],
+    ["SET('', 'é', 'b')", "SET('x', 'é', 'b')"],
+  ])("every value of %s arrives in %s and is found there", async (own, there) => {
+    const table = (type: string) => `CREATE TABLE t (id INT, s ${type}) CHARSET utf8mb4`;
+    const values = Array.from({ length: 16 }, (_, id) => `(${id}, ${id % 8})`).join();
+    const logged = `INSERT IGNORE t VALUES ${values}; CREATE TABLE pause (a INT); DELETE FROM t WHERE id > 7`;
+    await warningsOf(await prepare(...pair(), { prepared: table(there), copied: table(own), logged }));
+    const select = `SELECT id, ${own === there ? "s + 0" : "s"} AS s FROM d.t ORDER BY id`;
+    expect(await pair()[1].sql(select)).toEqual(await pair()[0].sql(select));
+  });
+
   const members = Array.from({ length: 63 }, (_, at) => `'m${at}'`).join();
   test.each([
     ["a SET", `(s SET('a', ${members}), v INT)`],

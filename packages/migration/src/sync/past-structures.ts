@@ -177,7 +177,10 @@ export class PastStructures {
     );
     const seconds = Number(rows[0]?.[0] ?? Number.POSITIVE_INFINITY);
     if (seconds > loggedSeconds || (seconds < loggedSeconds - 1 && !isDoubted)) return seconds;
-    return isRedefined(schema, table, await this.#options.pending.list(signal)) ? loggedSeconds + 1 : seconds;
+    const statements = await this.#options.pending.list(signal);
+    if (isRedefined(schema, table, statements)) return loggedSeconds + 1;
+    const wentWithSchema = fateOf({ schema, name: table }, statements) === null;
+    return wentWithSchema ? seconds : Math.min(seconds, loggedSeconds - 1);
   }
 }
 

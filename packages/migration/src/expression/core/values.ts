@@ -1,4 +1,5 @@
 /** Values of the binlog as those of `@skein/expression`, and the results of filters. */
+
 import {
   collations,
   converter,
@@ -17,6 +18,7 @@ import {
   type Value,
 } from "@skein/expression";
 import { type ColumnType, decodeText, type Value as LoggedValue, typeFacts, withoutJsonMarks } from "@skein/mysql";
+import { memberText } from "../../target/core/member-text.ts";
 import type { LocalTime } from "./local-time.ts";
 
 /** A result. Conditions and other whole numbers are bigints. */
@@ -84,12 +86,8 @@ export function columnReader(declared: ColumnType, localTime: LocalTime, isPreci
     case "bytes":
     case "fixedBytes":
       return { type, read: String };
-    case "members": {
-      const { members = [] } = type;
-      const names = (number: bigint) =>
-        type.name === "enum" ? (members[Number(number) - 1] ?? "") : members.filter((_, at) => (number >> BigInt(at)) & 1n).join(",");
-      return { type, read: (value) => (typeof value === "string" ? value : names(BigInt(value))) };
-    }
+    case "members":
+      return { type, read: (value) => (typeof value === "string" ? value : memberText(type, BigInt(value))) };
     case "json":
       return { type, read: (value) => withoutJsonMarks(String(value)) };
   }

@@ -1,4 +1,5 @@
 /** How the values of one column are written as SQL for the target, and compared there. */
+
 import {
   type ByteString,
   type ColumnDefinition,
@@ -13,6 +14,7 @@ import {
 } from "@skein/mysql";
 import { dmErrors } from "../../errors.ts";
 import { againstDrift, mayDrift } from "../../target/core/drifting-doubles.ts";
+import { memberText } from "../../target/core/member-text.ts";
 import { bytesOf } from "../../target/core/meta-tables.ts";
 import { changesValue, replacesNull } from "../../target/core/strictness.ts";
 import { defaultSqlFor } from "./column-defaults.ts";
@@ -126,7 +128,7 @@ export function planColumn(
   const collation = target?.type.collation ?? null;
   const isDocument = target?.type.name === "json" && target.type.charset === undefined;
   const image = imageOf(source, target, { sqlName, introducer, comparable }, label);
-  return {
+  const column: PlanColumn = {
     name: target?.name ?? source.name,
     sqlName,
     isTouched: target?.onUpdateSql !== undefined,
@@ -150,6 +152,21 @@ export function planColumn(
             collation,
             dropsBlanks: target?.type.name === "char" && source.type.name !== "char",
           },
+  };
+  return numberOf === null && source.type.members?.includes("") === true ? withMemberText(column, source) : column;
+}
+
+/** The numbers that stand for ambiguous values mean something else in a column without the same members. */
+function withMemberText(column: PlanColumn, { type }: ColumnDefinition): PlanColumn {
+  const { literal, comparable, matches, image } = column;
+  const ofText = (write: (value: Value) => ByteString) => (value: Value) =>
+    write(value === null || typeof value === "string" ? value : bytesOf(memberText(type, BigInt(value))));
+  return {
+    ...column,
+    literal: ofText(literal),
+    comparable: ofText(comparable),
+    matches: ofText(matches),
+    image: image && { ...image, literal: ofText(image.literal), selected: ofText(image.selected) },
   };
 }
 

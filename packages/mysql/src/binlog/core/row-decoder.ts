@@ -470,8 +470,6 @@ class CompiledDecoder implements RowDecoder {
       case step.set: {
         this.#at = at + column.size;
         const bits = column.size <= 6 ? bytes.readUIntLE(at, column.size) : wideBits(bytes, at, column.size);
-        // The member '' leaves no trace in the text when it comes first.
-        if (column.members?.[0] === "" && (BigInt(bits) & 1n) === 1n) return bits;
         return column.members === null ? bits : this.#setText(bits, column.members, index);
       }
       case step.json: {
@@ -505,13 +503,16 @@ class CompiledDecoder implements RowDecoder {
     return this.#text === "" ? latin1(bytes, from, to) : this.#text.substring(from, to);
   }
 
-  #setText(bits: number | bigint, members: readonly ByteString[], index: number): ByteString {
+  #setText(bits: number | bigint, members: readonly ByteString[], index: number): Value {
     const texts = (this.#setTexts[index] ??= new Map());
     const known = texts.get(bits);
     if (known !== undefined) return known;
     const wide = BigInt(bits);
     if (wide >> BigInt(members.length) !== 0n) throw new MalformedBinlogError(`a set value beyond its ${members.length} members`);
-    const text = members.filter((_, bit) => ((wide >> BigInt(bit)) & 1n) === 1n).join(",");
+    const chosen = members.filter((_, bit) => ((wide >> BigInt(bit)) & 1n) === 1n);
+    // The member '' leaves no trace in the text when it comes first.
+    if (chosen[0] === "") return bits;
+    const text = chosen.join(",");
     if (texts.size < setTextsMax) texts.set(bits, text);
     return text;
   }
