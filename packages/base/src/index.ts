@@ -90,6 +90,7 @@ export {
   silentLogger,
 } from "./logger.ts";
 export { isAbort, TaskGroup } from "./task-group.ts";
+export { type TimeLimit, timeLimit } from "./time-limit.ts";
 export { unlessAborted } from "./unless-aborted.ts";
 export { type Build, builtFrom, isInstalled, isWritableCheckout, skeinFolder } from "./world/build.ts";
 export { freePort, freePorts, isPortFree } from "./world/free-port.ts";

@@ -3,7 +3,7 @@
  * remedy.
  */
 
-import { isCodedError, type World } from "@skein/base";
+import { isCodedError, timeLimit, type World } from "@skein/base";
 import {
   type Connection,
   logStatus,
@@ -65,22 +65,21 @@ const startTimeMsMax = 5 * 60_000;
  * differ by the case of their names only.
  */
 export async function checkTask(world: World, subtasks: readonly SubtaskConfig[], options: CheckOptions = {}): Promise<CheckOutcome> {
-  const controller = new AbortController();
-  const timer = world.clock.timer(checkTimeMsMax, () => controller.abort(new Error("prechecks took longer than 30 minutes")));
-  const signal = options.signal === undefined ? controller.signal : AbortSignal.any([options.signal, controller.signal]);
+  using limit = timeLimit(
+    world.clock,
+    checkTimeMsMax,
+    options.signal === undefined ? [] : [options.signal],
+    () => new Error("prechecks took longer than 30 minutes"),
+  );
   const limits = { errorsMax: options.errorsMax ?? 10, warningsMax: options.warningsMax ?? 10 };
-  try {
-    const report = reportOf(await runChecks(world, subtasks, options, signal), limits);
-    if (report.summary.passed) return { passed: true, text: passedText(report), report };
-    const failure = dmErrors.checkFailed([checkHead, "check was failed, please see detail", detailOf(report)]).with({ class: "dm-master" });
-    return {
-      passed: false,
-      text: failure.message,
-      report,
-    };
-  } finally {
-    timer.cancel();
-  }
+  const report = reportOf(await runChecks(world, subtasks, options, limit.signal), limits);
+  if (report.summary.passed) return { passed: true, text: passedText(report), report };
+  const failure = dmErrors.checkFailed([checkHead, "check was failed, please see detail", detailOf(report)]).with({ class: "dm-master" });
+  return {
+    passed: false,
+    text: failure.message,
+    report,
+  };
 }
 
 interface Item {
@@ -357,15 +356,13 @@ async function positionProblems(
   { meta, startTime }: { readonly meta: SubtaskConfig["meta"]; readonly startTime: string },
   signal: AbortSignal,
 ): Promise<readonly CheckProblem[]> {
-  const controller = new AbortController();
   const limitMs = startTime === "" ? positionTimeMsMax : startTimeMsMax;
-  const timer = world.clock.timer(limitMs, () => controller.abort());
+  using limit = timeLimit(world.clock, limitMs, [signal]);
   try {
-    const both = AbortSignal.any([signal, controller.signal]);
     const endpoint = endpointOf(subtask.from);
     const serverId = 429_496_729 + world.random.below(100_000);
     if (startTime !== "") {
-      await positionAtTime(world, startTime, { connection, endpoint, serverId, retryCountMax: 0 }, both);
+      await positionAtTime(world, startTime, { connection, endpoint, serverId, retryCountMax: 0 }, limit.signal);
       return [];
     }
     if (meta === null) return [];
@@ -375,20 +372,18 @@ async function positionProblems(
       start: { file: meta.binlogName, offset: meta.binlogPos === 0 ? 4 : meta.binlogPos, gtidSet },
       untilEnd: true,
       retryCountMax: 0,
-      signal: both,
+      signal: limit.signal,
     });
     for await (const _events of stream) break;
     return [];
   } catch (error) {
     signal.throwIfAborted();
-    if (controller.signal.aborted) return fail(`the source did not send the start position within ${limitMs / 1000} seconds`);
+    if (limit.isOver) return fail(`the source did not send the start position within ${limitMs / 1000} seconds`);
     const { cause } = error as Error;
     if (cause instanceof MysqlServerError) return fail(`ERROR ${cause.errno} (${cause.sqlState}): ${cause.serverMessage}`);
     if (error instanceof Error)
       return fail(isCodedError(error) ? `${error.detail}${error.rawCause === "" ? "" : `: ${error.rawCause}`}` : error.message);
     throw error;
-  } finally {
-    timer.cancel();
   }
 }
 

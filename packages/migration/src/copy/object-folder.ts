@@ -1,6 +1,6 @@
 /** Dump files in an S3-compatible store. Nothing is staged on disk, and each open file holds one part in memory. */
 import { type CompletedPart, type PutObjectRequest, S3 } from "@aws-sdk/client-s3";
-import { copyBytes, unlessAborted, type World } from "@skein/base";
+import { copyBytes, timeLimit, unlessAborted, type World } from "@skein/base";
 import type { ObjectUrl } from "../config/object-url.ts";
 import { dmErrors } from "../errors.ts";
 import { parseDumpFileName } from "./core/dump-files.ts";
@@ -131,10 +131,9 @@ export class ObjectFolder implements DumpFolder {
   }
 
   async #within<T>(limitMs: number, signals: readonly AbortSignal[], request: (sending: Sending) => Promise<T>): Promise<T> {
-    const limit = new AbortController();
-    const timer = this.#world.clock.timer(limitMs, () => limit.abort(new Error(`no answer within ${limitMs / 1000} s`)));
-    const abortSignal = AbortSignal.any([...signals, limit.signal]);
-    return unlessAborted(request({ abortSignal }), abortSignal).finally(() => timer.cancel());
+    using limit = timeLimit(this.#world.clock, limitMs, signals, () => new Error(`no answer within ${limitMs / 1000} s`));
+    const abortSignal = limit.signal;
+    return await unlessAborted(request({ abortSignal }), abortSignal);
   }
 }
 

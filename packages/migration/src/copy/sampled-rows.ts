@@ -3,7 +3,7 @@
  * proves something only while the source still is as it was copied.
  */
 
-import type { CodedError } from "@skein/base";
+import { type CodedError, timeLimit } from "@skein/base";
 import { type Connection, currentPosition, formatPosition, quoteTable } from "@skein/mysql";
 import { readCatalog } from "../compare/catalog.ts";
 import { canBeSampled } from "../compare/core/compared-table.ts";
@@ -27,16 +27,13 @@ export async function sampleWarnings(run: CopyRun, source: Connection, signal: A
   const unchanged = tables.filter(({ kind, row }) => kind === "table" && row.low !== null && formatPosition(row.low) === before);
   if (unchanged.length === 0) return [];
   const warnings: CodedError[] = [];
-  const deadline = new AbortController();
-  const timer = world.clock.timer(samplingMsMax, () => deadline.abort());
+  using limit = timeLimit(world.clock, samplingMsMax, [signal]);
   try {
-    for await (const warning of differingTables(run, unchanged, AbortSignal.any([signal, deadline.signal]))) warnings.push(warning);
+    for await (const warning of differingTables(run, unchanged, limit.signal)) warnings.push(warning);
   } catch (error) {
     signal.throwIfAborted();
-    if (!deadline.signal.aborted && !isServerFault(error)) throw error;
+    if (!limit.isOver && !isServerFault(error)) throw error;
     world.log.info("not all copied tables were sampled", { task: config.name, error });
-  } finally {
-    timer.cancel();
   }
   if ((await position()) !== before) return [];
   for (const error of warnings) world.log.warn("copied rows differ in the target", { task: config.name, error });

@@ -4,7 +4,7 @@
  *   checking ─▶ comparing ─▶ freezing: read-only, drain, compare, stop the task ─▶ hook ─▶ finishing ─▶ done
  *                               └─▶ undoing: writable again, task running ◀── --abort ─┘
  */
-import { formatDuration } from "@skein/base";
+import { formatDuration, timeLimit } from "@skein/base";
 import { logEnd } from "../compare/change-log.ts";
 import type { DbConfig } from "../config/subtask-config.ts";
 import { dmErrors } from "../errors.ts";
@@ -164,14 +164,10 @@ async function stopTask({ leader, task, master }: RunContext, signal: AbortSigna
 
 async function withinTimeout({ master, request }: RunContext, signal: AbortSignal, act: (signal: AbortSignal) => Promise<void>) {
   const limitMs = request.timeoutMs || usualTimeoutMs;
-  const limit = new AbortController();
-  const timer = master.world.clock.timer(limitMs, () => limit.abort(dmErrors.cutoverTimeout([formatDuration(limitMs)])));
+  using limit = timeLimit(master.world.clock, limitMs, [signal], () => dmErrors.cutoverTimeout([formatDuration(limitMs)]));
   try {
-    await act(AbortSignal.any([signal, limit.signal]));
+    await act(limit.signal);
   } catch (error) {
-    limit.signal.throwIfAborted();
-    throw error;
-  } finally {
-    timer.cancel();
+    throw limit.isOver ? limit.signal.reason : error;
   }
 }

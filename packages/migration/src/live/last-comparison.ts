@@ -1,4 +1,5 @@
 /** Replication compares definitions once it has caught up with the source, which a task that ends by `--until` may never do. */
+import { timeLimit } from "@skein/base";
 import { type Connection, type Position } from "@skein/mysql";
 import { endpointOf } from "../endpoint.ts";
 import { isServerFault } from "../errors.ts";
@@ -20,19 +21,16 @@ export async function compareAtEnd(
   end: Position,
   outer: AbortSignal,
 ): Promise<void> {
-  const deadline = new AbortController();
-  const timer = world.clock.timer(comparingMsMax, () => deadline.abort());
-  const signal = AbortSignal.any([outer, deadline.signal]);
+  using limit = timeLimit(world.clock, comparingMsMax, [outer]);
+  const { signal } = limit;
   try {
     await using source = await connect(world, config.from, signal);
     const changed = await changedSince(new LogHistory(world, endpointOf(config.from), async () => source), source, end, signal);
     await unit.compareDefinitions((schema, table) => changed.has(keyOf(schema, table).toLowerCase()), signal);
   } catch (error) {
     outer.throwIfAborted();
-    if (!deadline.signal.aborted && !isServerFault(error)) throw error;
+    if (!limit.isOver && !isServerFault(error)) throw error;
     world.log.warn("not all definitions were compared", { task: config.name, source: config.sourceId, error });
-  } finally {
-    timer.cancel();
   }
 }
 

@@ -1,5 +1,5 @@
 /** Checks whether a worker answers. Each probe opens a new connection, since a stale one could hide a crash. */
-import type { TlsFiles, World } from "@skein/base";
+import { type TlsFiles, timeLimit, type World } from "@skein/base";
 
 export type ProbeResult = "alive" | "refused" | "silent";
 
@@ -10,8 +10,7 @@ export async function probe(
   options: { readonly timeoutMs: number; readonly tls?: TlsFiles },
 ): Promise<ProbeResult> {
   const { host, port } = splitAddress(addr);
-  const limit = new AbortController();
-  const timer = world.clock.timer(options.timeoutMs, () => limit.abort(new DOMException("no answer in time", "TimeoutError")));
+  using limit = timeLimit(world.clock, options.timeoutMs, [], () => new DOMException("no answer in time", "TimeoutError"));
   try {
     const stream = await world.network.connect({
       host,
@@ -36,8 +35,6 @@ export async function probe(
     }
   } catch (error) {
     return (error as { readonly code?: string }).code === "ECONNREFUSED" ? "refused" : "silent";
-  } finally {
-    timer.cancel();
   }
 }
 

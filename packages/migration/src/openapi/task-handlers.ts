@@ -1,5 +1,6 @@
 /** Tasks: made, changed, started, stopped, removed. */
 
+import { timeLimit } from "@skein/base";
 import { parseTask } from "../config/task-yaml.ts";
 import { dmErrors } from "../errors.ts";
 import type { ApiTask } from "./api-task.ts";
@@ -127,15 +128,12 @@ async function deleteTask(request: ApiRequest, context: ApiContext): Promise<und
 
 /** Removes a gone task's checkpoints; for at most 10 s, and a target that is away does not hold the deletion up. */
 async function dropMeta(context: ApiContext, yaml: string, signal: AbortSignal): Promise<void> {
-  const patience = new AbortController();
-  const timer = context.world.clock.timer(10_000, () => patience.abort(new DOMException("took too long", "TimeoutError")));
+  using limit = timeLimit(context.world.clock, 10_000, [signal], () => new DOMException("took too long", "TimeoutError"));
   try {
     const [subtask] = await subtaskConfigs(context, yaml, signal);
-    if (subtask !== undefined) await context.removeMeta(subtask, AbortSignal.any([signal, patience.signal]));
+    if (subtask !== undefined) await context.removeMeta(subtask, limit.signal);
   } catch (error) {
     context.world.log.warn("the checkpoints of a deleted task stay in its target", { component: "openapi", error });
-  } finally {
-    timer.cancel();
   }
 }
 

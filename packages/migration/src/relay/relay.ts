@@ -1,5 +1,5 @@
 /** Pulls one source's binlog to the worker's disk and purges it. A failure shows in the status and is retried. */
-import { Backoff, type CodedError, isCodedError, TaskGroup, type World } from "@skein/base";
+import { Backoff, type CodedError, isCodedError, TaskGroup, timeLimit, type World } from "@skein/base";
 import { comparePositions, copyBinlog, formatPosition, type MysqlEndpoint, openConnection, type Position } from "@skein/mysql";
 import type { SourceConfig } from "../config/source-config.ts";
 import type { SubtaskConfig } from "../config/subtask-config.ts";
@@ -95,15 +95,12 @@ export class Relay implements AsyncDisposable {
   /** Null if the source does not answer promptly. */
   async sourceEnd(): Promise<Position | null> {
     const { world, endpoint } = this.#options;
-    const limit = new AbortController();
-    const timer = world.clock.timer(statusMsMax, () => limit.abort());
+    using limit = timeLimit(world.clock, statusMsMax);
     try {
       await using connection = await openConnection(world, endpoint, { mode: "text", signal: limit.signal });
       return await endOfLog(connection, limit.signal);
     } catch {
       return null; // the pulling side reports what is wrong with the source
-    } finally {
-      timer.cancel();
     }
   }
 

@@ -1,6 +1,6 @@
 /** A master's view of a task's locks. It keeps nothing of them, so any master can answer at any time. */
 
-import type { World } from "@skein/base";
+import { timeLimit, type World } from "@skein/base";
 import { type Connection, openConnection } from "@skein/mysql";
 import type { SubtaskConfig } from "../config/subtask-config.ts";
 import { endpointOf } from "../endpoint.ts";
@@ -39,10 +39,9 @@ export interface TaskLock extends Lock {
 }
 
 export async function readLocks(world: World, task: SubtaskConfig, outer: AbortSignal): Promise<TaskLock[]> {
-  const patience = new AbortController();
-  const timer = world.clock.timer(answerMsMax, () => patience.abort(dmErrors.databaseDriver([], new Error("the target does not answer"))));
+  using limit = timeLimit(world.clock, answerMsMax, [outer], () => dmErrors.databaseDriver([], new Error("the target does not answer")));
   try {
-    return await withStore(world, task, AbortSignal.any([outer, patience.signal]), async (store) => {
+    return await withStore(world, task, limit.signal, async (store) => {
       const rules = await store.rules();
       const groups = await store.open();
       const circles = await store.circles(groups, rules);
@@ -63,8 +62,6 @@ export async function readLocks(world: World, task: SubtaskConfig, outer: AbortS
     // The meta tables were dropped by hand, and no worker has made them again.
     if (isMissingTable(error)) return [];
     throw error;
-  } finally {
-    timer.cancel();
   }
 }
 

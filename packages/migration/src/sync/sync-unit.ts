@@ -38,7 +38,6 @@ import { PositionGuard } from "./core/position-guard.ts";
 import { ShadowRows } from "./core/shadow-rows.ts";
 import { TemporaryTables } from "./core/temporary-tables.ts";
 import { DefinitionGuard } from "./definition-guard.ts";
-import { warnOfDumpGaps } from "./dump-gaps.ts";
 import { checkEarlierCopy } from "./earlier-copy.ts";
 import { type OperatorCommand, operatorsOf, runOperatorCommand, withPlace } from "./error-commands.ts";
 import { followStream } from "./follow-stream.ts";
@@ -61,6 +60,7 @@ import { Structures } from "./structures.ts";
 import { type CopyWatermarks, Tables } from "./tables.ts";
 import { TargetDefinitions } from "./target-definitions.ts";
 import { defaultZone } from "./time-zones.ts";
+import { warnOfUncopiedTables } from "./uncopied-tables.ts";
 import { untilSourceMoves } from "./watch-address.ts";
 
 type Stream = AsyncIterable<readonly BinlogEvent[]>;
@@ -308,7 +308,7 @@ class Syncer implements SyncUnit {
     });
     const history = new LogHistory(world, endpoint, () => this.#source.get(signal), this.#options.relay);
     const loaded = config.mode === "load&sync" && stored.global === null ? copy : earlierCopy;
-    if (loaded !== null) await warnOfDumpGaps({ source, history, filter, copy: loaded, start, warnings }, signal);
+    if (loaded !== null) await warnOfUncopiedTables({ source, history, filter, copy: loaded, start, warnings }, signal);
     const position = () => this.#reader?.position ?? start;
     const pending = new PendingAlters({ history, flavor, sourceVersion: defaults.version, position });
     const operators = this.#operators;

@@ -1,5 +1,5 @@
 import { type IncomingMessage, request } from "node:http";
-import { type TlsFiles, unlessAborted, type World } from "@skein/base";
+import { type TlsFiles, timeLimit, unlessAborted, type World } from "@skein/base";
 import { hostErrors } from "../errors/host-errors.ts";
 import { callGrpc } from "./grpc-call.ts";
 
@@ -73,11 +73,14 @@ async function firstInTurn<T>(addresses: readonly string[], ask: (address: strin
 }
 
 async function send(world: World, address: string, asked: MemberRequest, options: MemberHttpOptions & { signal: AbortSignal }) {
-  const late = new AbortController();
-  const signal = AbortSignal.any([late.signal, options.signal]);
   using cleanup = new DisposableStack();
-  const timer = world.clock.timer(options.timeoutMs, () => late.abort(new Error(`timed out after ${options.timeoutMs / 1000} s`)));
-  cleanup.defer(() => timer.cancel());
+  using limit = timeLimit(
+    world.clock,
+    options.timeoutMs,
+    [options.signal],
+    () => new Error(`timed out after ${options.timeoutMs / 1000} s`),
+  );
+  const { signal } = limit;
   const colon = address.lastIndexOf(":");
   const peer = { host: address.slice(0, colon).replaceAll(/[[\]]/g, ""), port: Number(address.slice(colon + 1)), signal };
   const plain = await world.network.connect({ ...peer, timeoutMs: connectMsMax });

@@ -1,6 +1,7 @@
 /** Unsafe recovery while this member leads: checks requests, makes dry runs, and starts or resumes one run at a time. */
 
 import { createHash } from "node:crypto";
+import { timeLimit } from "@skein/base";
 import type { Input } from "@skein/rpc";
 import { disconnectedAfterMs, isDisconnected } from "../cluster/core/store-state.ts";
 import type { StoreId, StoreMeta } from "../core/model.ts";
@@ -159,9 +160,8 @@ export class Recoveries {
     const noReport = (stores: readonly StoreMeta[]) =>
       recoveryErrors.noReport([stores.map((store) => exchange.adviceFor(store)).join(" ")]);
     if (exchange.disconnected.length > 0) throw noReport(exchange.disconnected);
-    const late = new AbortController();
-    const timer = world.clock.timer(dryRunMsMax, () => late.abort(noReport(exchange.awaited)));
-    const reports = await exchange.round(() => ({}), AbortSignal.any([signal, this.#lead, late.signal])).finally(() => timer.cancel());
+    using limit = timeLimit(world.clock, dryRunMsMax, [signal, this.#lead], () => noReport(exchange.awaited));
+    const reports = await exchange.round(() => ({}), limit.signal);
     this.#check(failure); // a store may have returned meanwhile
     const failed = failedStoresOf(cluster, failure, reports);
     const isFailed = (id: StoreId) => failed.includes(id) || this.journal.removedStores.includes(id);

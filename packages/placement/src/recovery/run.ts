@@ -7,6 +7,7 @@
 
 import { hash } from "node:crypto";
 import { isDeepStrictEqual } from "node:util";
+import { timeLimit } from "@skein/base";
 import type { RegionId, RegionMeta, StoreId } from "../core/model.ts";
 import { detailOf, pdErrors } from "../errors.ts";
 import type { Measurement } from "../replication/core/measurement.ts";
@@ -229,14 +230,11 @@ export class Run {
       this.#record = await this.#journal.save({ ...this.#record, error }, { stages });
     }
     this.#stopSaved.resolve();
-    const late = new AbortController();
-    const timer = this.#pd.world.clock.timer(exitMsMax, () => late.abort());
+    using limit = timeLimit(this.#pd.world.clock, exitMsMax, [lead]);
     try {
-      await this.#exchangeRound(AbortSignal.any([lead, late.signal]));
+      await this.#exchangeRound(limit.signal);
     } catch (cause) {
-      if (!late.signal.aborted) throw cause;
-    } finally {
-      timer.cancel();
+      if (!limit.isOver) throw cause;
     }
   }
 

@@ -1,4 +1,4 @@
-import { causeText, splitWords, TaskGroup } from "@skein/base";
+import { causeText, splitWords, TaskGroup, timeLimit } from "@skein/base";
 import type { DcrIni } from "../config/dcr-ini.ts";
 import type { Tool } from "../config/tool.ts";
 import { groupTypes, hostOf, memberTypes } from "../dcr/core/cluster-config.ts";
@@ -81,10 +81,9 @@ export class Fencer implements AsyncDisposable {
 
   async #run(program: string, args: readonly string[], signal: AbortSignal): Promise<string | null> {
     const { clock, processes } = this.#tool.world;
-    const timeout = new AbortController();
-    const timer = clock.timer(commandMsMax, () => timeout.abort());
-    const options = { signal: AbortSignal.any([signal, timeout.signal]), outputLimitBytes: 1024 };
-    const { code, stderr } = await processes.run(program, args, options).finally(() => timer.cancel());
+    using limit = timeLimit(clock, commandMsMax, [signal]);
+    const options = { signal: limit.signal, outputLimitBytes: 1024 };
+    const { code, stderr } = await processes.run(program, args, options);
     return code === 0 ? null : `exit status ${code}: ${stderr}`;
   }
 }

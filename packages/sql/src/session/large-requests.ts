@@ -1,4 +1,4 @@
-import { type Clock, Semaphore } from "@skein/base";
+import { type Clock, Semaphore, timeLimit } from "@skein/base";
 import { sessionErrors } from "./errors.ts";
 
 export const largeRequestBytes = 2 * 1024 * 1024;
@@ -13,9 +13,8 @@ export class LargeRequests {
     this.#clock = clock;
   }
 
-  admit(waitMsMax: number): Promise<Disposable> {
-    const waiting = new AbortController();
-    const timer = this.#clock.timer(waitMsMax, () => waiting.abort(sessionErrors.largeRequestTimeout(largeRequestBytes)));
-    return this.#running.acquire(waiting.signal).finally(() => timer.cancel());
+  async admit(waitMsMax: number): Promise<Disposable> {
+    using limit = timeLimit(this.#clock, waitMsMax, [], () => sessionErrors.largeRequestTimeout(largeRequestBytes));
+    return await this.#running.acquire(limit.signal);
   }
 }

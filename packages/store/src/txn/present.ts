@@ -1,5 +1,5 @@
 /** The upper bound on valid timestamps, based on the placement driver's current time. */
-import type { Clock } from "@skein/base";
+import { type Clock, timeLimit } from "@skein/base";
 import type { ConcurrencyManager } from "./concurrency.ts";
 import { abort, type KeyError } from "./core/key-state.ts";
 
@@ -36,16 +36,13 @@ export class Present {
     await this.#learning;
   }
   async #ask(): Promise<void> {
-    const patience = new AbortController();
     const { clock, timestamp, signal, syncWaitMs = 2000 } = this.#options;
-    const timer = clock.timer(syncWaitMs, () => patience.abort());
+    using limit = timeLimit(clock, syncWaitMs, [signal]);
     try {
-      const present = await timestamp(AbortSignal.any([signal, patience.signal]));
+      const present = await timestamp(limit.signal);
       this.#concurrency.setLimit(present + (BigInt(presentMs) << 18n));
     } catch {
       // Without a response, keep the last known value.
-    } finally {
-      timer.cancel();
     }
   }
 }

@@ -1,5 +1,5 @@
 /** Asks which store serves at an address, as a store that starts must know whether its own address is another process's. */
-import type { TlsFiles, World } from "@skein/base";
+import { type TlsFiles, timeLimit, type World } from "@skein/base";
 import { connectionKinds, connectPeer } from "./tcp-transport.ts";
 
 /** Longer than a running process needs to respond; after this, the address counts as unreachable. */
@@ -10,9 +10,8 @@ export async function askWho(
   world: World,
   { address, clusterId, tls }: { readonly address: string; readonly clusterId: bigint; readonly tls?: TlsFiles },
 ): Promise<number | null> {
-  const late = new AbortController();
-  const { signal } = late;
-  const timer = world.clock.timer(answerMsMax, () => late.abort(new Error(`${address} does not answer`)));
+  using limit = timeLimit(world.clock, answerMsMax, [], () => new Error(`${address} does not answer`));
+  const { signal } = limit;
   const identity = { clusterId, storeId: 0 };
   try {
     const stream = await connectPeer(world, {
@@ -30,7 +29,5 @@ export async function askWho(
     return answer.length === 8 ? Number(answer.readBigUInt64LE()) : null;
   } catch {
     return null; // whatever is listening is not a store of this cluster
-  } finally {
-    timer.cancel();
   }
 }

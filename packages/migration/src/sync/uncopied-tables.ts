@@ -11,7 +11,7 @@ import type { RowWarnings } from "./row-warnings.ts";
 import { commentVersion } from "./server-defaults.ts";
 import type { CopyWatermarks } from "./tables.ts";
 
-export interface DumpGapFacts {
+export interface CopyFacts {
   readonly source: Connection;
   readonly history: Pick<LogHistory, "since">;
   readonly filter: TableFilter;
@@ -20,14 +20,14 @@ export interface DumpGapFacts {
   readonly warnings: RowWarnings;
 }
 
-export async function warnOfDumpGaps(facts: DumpGapFacts, signal: AbortSignal): Promise<void> {
+export async function warnOfUncopiedTables(facts: CopyFacts, signal: AbortSignal): Promise<void> {
   const reason = "the copy or the dump lacks it, so it gets only later changes";
-  for (const table of await undumpedTables(facts, signal))
+  for (const table of await uncopiedTables(facts, signal))
     facts.warnings.raise(`${table} ${reason}`, () => dmErrors.rowsInDoubt([table, reason]));
 }
 
 /** Quoted names. Those that have come to be since the dump get all their rows from the binlog. */
-async function undumpedTables({ source, history, filter, copy, start }: DumpGapFacts, signal: AbortSignal): Promise<Iterable<string>> {
+async function uncopiedTables({ source, history, filter, copy, start }: CopyFacts, signal: AbortSignal): Promise<Iterable<string>> {
   const { flavor } = source;
   const lacking = (await listTables(source, signal))
     .filter(({ schema, table, kind }) => kind !== "sequence" && filter.tableAllowed(schema, table) && copy.table(schema, table) === null)
