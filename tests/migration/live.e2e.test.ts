@@ -135,5 +135,11 @@ test("a merged table that was given up during its copy is not added on top of it
   }
   await expect.poll(() => to.query("SELECT id FROM dm_meta.twice_former_scope"), patience).toEqual([]);
   await expect(must("update-task", await file("a", "b"))).rejects.toThrow("code=38151");
+  await must("update-task", "--no-history", await file("a", "b"));
+  await live.applied("twice");
+  const repair = ["validation", "repair", "twice", "--all-rows"];
+  const [, plan = ""] = /--apply (\w+)/.exec((await live.cluster.dmctl(...repair)).stdout) ?? [];
+  await live.cluster.dmctl(...repair, "--apply", plan);
+  expect(await live.ids("twice.a"), "after the error's advice").toHaveLength(3000);
   await must("stop-task", "twice");
 });

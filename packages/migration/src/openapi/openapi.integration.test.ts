@@ -241,6 +241,11 @@ describe("a master's HTTP", () => {
         .toMatchObject({ body: { data: [{ stage: "Running" }, { stage: "Stopped" }] } });
       await api("POST", "/tasks/oat/stop", { source_name_list: ["one"] });
     }
+    expect(await api("POST", "/tasks/oat/start", {})).toMatchObject({ status: 200 });
+    await expect
+      .poll(() => api("GET", "/tasks/oat/status"))
+      .toMatchObject({ body: { data: [{ stage: "Running" }, { stage: "Running" }] } });
+    await api("POST", "/tasks/oat/stop", {});
     expect((await api("DELETE", "/tasks/oat")).status).toBe(204);
     for (const { source_name } of sources) await api("DELETE", `/sources/${source_name}`);
   });
