@@ -1,13 +1,11 @@
 /** Replication compares definitions once it has caught up with the source, which a task that ends by `--until` may never do. */
 import { timeLimit } from "@skein/base";
-import { type Connection, type Position } from "@skein/mysql";
+import type { Position } from "@skein/mysql";
 import { endpointOf } from "../endpoint.ts";
 import { isServerFault } from "../errors.ts";
-import { outlineEvent } from "../sync/core/logged-statement.ts";
 import { keyOf } from "../sync/core/table-key.ts";
 import { concernedNames } from "../sync/core/written-statement.ts";
 import { LogHistory } from "../sync/log-history.ts";
-import { commentVersion } from "../sync/server-defaults.ts";
 import type { SyncUnit } from "../sync/sync-unit.ts";
 import type { ReplicationOptions } from "./addition.ts";
 import { connect } from "./servers.ts";
@@ -25,7 +23,7 @@ export async function compareAtEnd(
   const { signal } = limit;
   try {
     await using source = await connect(world, config.from, signal);
-    const changed = await changedSince(new LogHistory(world, endpointOf(config.from), async () => source), source, end, signal);
+    const changed = await changedSince(new LogHistory(world, endpointOf(config.from), async () => source), end, signal);
     await unit.compareDefinitions((schema, table) => changed.has(keyOf(schema, table).toLowerCase()), signal);
   } catch (error) {
     outer.throwIfAborted();
@@ -35,18 +33,9 @@ export async function compareAtEnd(
 }
 
 /** The keys of tables, in lower case since the source may ignore it. */
-async function changedSince(
-  history: LogHistory,
-  { flavor, serverVersion }: Connection,
-  end: Position,
-  signal: AbortSignal,
-): Promise<Set<string>> {
+async function changedSince(history: LogHistory, end: Position, signal: AbortSignal): Promise<Set<string>> {
   const changed = new Set<string>();
-  for await (const event of history.since(end, signal, end.gtidSet === null ? "position" : "gtid")) {
-    if (event.kind !== "query" || event.role !== "statement") continue;
-    const outline = outlineEvent(event, { flavor, sourceVersion: commentVersion(serverVersion) });
-    for (const { schema, name } of outline === null ? [] : concernedNames(outline, event.schema))
-      changed.add(keyOf(schema, name).toLowerCase());
-  }
+  for await (const { outline, defaultSchema } of history.statementsSince(end, signal))
+    for (const { schema, name } of concernedNames(outline, defaultSchema)) changed.add(keyOf(schema, name).toLowerCase());
   return changed;
 }

@@ -4,12 +4,22 @@
  */
 
 import type { World } from "@skein/base";
-import { type BinlogEvent, type Connection, listBinlogs, type MysqlEndpoint, type Position, type RowsEvent } from "@skein/mysql";
+import {
+  type BinlogEvent,
+  type Connection,
+  listBinlogs,
+  type MysqlEndpoint,
+  type Position,
+  type RowsEvent,
+  type StatementOutline,
+} from "@skein/mysql";
 import { dmErrors } from "../errors.ts";
 import type { Relay } from "../relay/relay.ts";
 import { openRelayedStream } from "../relay/relayed-stream.ts";
 import { binlogsIn } from "../relay/segment.ts";
+import { outlineEvent } from "./core/logged-statement.ts";
 import { TransactionOutline } from "./core/transaction-outline.ts";
+import { commentVersion } from "./server-defaults.ts";
 
 export interface TransactionEnd {
   readonly kind: "committed" | "rolledBack" | "prepared";
@@ -83,8 +93,18 @@ export class LogHistory {
   }
 
   /** Reads the binlog from there to its current end. */
-  since(start: Position, signal: AbortSignal, by: "position" | "gtid" = "position"): AsyncGenerator<BinlogEvent, void, void> {
-    return this.#read(start, signal, by);
+  since(start: Position, signal: AbortSignal): AsyncGenerator<BinlogEvent, void, void> {
+    return this.#read(start, signal);
+  }
+
+  /** Each with its session's default schema. By GTID where possible, since the position may be from another server. */
+  async *statementsSince(start: Position, signal: AbortSignal): AsyncGenerator<{ outline: StatementOutline; defaultSchema: string }> {
+    const { flavor, serverVersion } = await this.#source();
+    for await (const event of this.#read(start, signal, start.gtidSet === null ? "position" : "gtid")) {
+      if (event.kind !== "query" || event.role !== "statement") continue;
+      const outline = outlineEvent(event, { flavor, sourceVersion: commentVersion(serverVersion) });
+      if (outline !== null) yield { outline, defaultSchema: event.schema };
+    }
   }
 
   async *#transaction(start: Position, signal: AbortSignal): AsyncGenerator<BinlogEvent, void, void> {

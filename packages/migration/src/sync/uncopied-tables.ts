@@ -3,17 +3,15 @@ import { type Connection, type Position, quoteTable } from "@skein/mysql";
 import { listTables } from "../copy/source.ts";
 import { dmErrors } from "../errors.ts";
 import type { TableFilter } from "../filter/core/table-filter.ts";
-import { outlineEvent } from "./core/logged-statement.ts";
 import { renamesOf } from "./core/rename-evidence.ts";
 import { concernedNames } from "./core/written-statement.ts";
 import type { LogHistory } from "./log-history.ts";
 import type { RowWarnings } from "./row-warnings.ts";
-import { commentVersion } from "./server-defaults.ts";
 import type { CopyWatermarks } from "./tables.ts";
 
 export interface CopyFacts {
   readonly source: Connection;
-  readonly history: Pick<LogHistory, "since">;
+  readonly history: Pick<LogHistory, "statementsSince">;
   readonly filter: TableFilter;
   readonly copy: CopyWatermarks;
   readonly start: Position;
@@ -35,14 +33,10 @@ async function uncopiedTables({ source, history, filter, copy, start }: CopyFact
   // The statement may spell a name in another case than the server lists it.
   const open = new Map(lacking.map((name) => [name.toLowerCase(), name]));
   if (open.size === 0) return [];
-  // The dump may be from a replica, whose files are its own.
-  for await (const event of history.since(start, signal, start.gtidSet === null ? "position" : "gtid")) {
-    if (event.kind !== "query") continue;
-    const outline = outlineEvent(event, { flavor, sourceVersion: commentVersion(source.serverVersion) });
-    if (outline === null) continue;
+  for await (const { outline, defaultSchema } of history.statementsSince(start, signal)) {
     // MySQL logs IF NOT EXISTS even if the table exists.
     const creates = outline.what.startsWith("create table") && !(outline.ifExists && flavor === "mysql");
-    const made = creates ? concernedNames(outline, event.schema).slice(0, 1) : renamesOf(outline, event.schema).map(({ to }) => to);
+    const made = creates ? concernedNames(outline, defaultSchema).slice(0, 1) : renamesOf(outline, defaultSchema).map(({ to }) => to);
     for (const { schema, name } of made) open.delete(quoteTable(schema, name).toLowerCase());
     if (open.size === 0) break;
   }
