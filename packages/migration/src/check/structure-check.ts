@@ -26,6 +26,7 @@ import { outsideUnionRisks } from "./outside-unions.ts";
 import { type RoutedSchema, readRoutedSchemas, schemaRisks } from "./schema-defaults.ts";
 import { overruledEntries, readTables, type Source, unmatchedEntries, variable } from "./source-facts.ts";
 import { switchedCheckRisks } from "./source-programs.ts";
+import { strayTableRisks } from "./stray-tables.ts";
 import { begunTables, earlierCopyRisks, leftoverRisks, writtenTableRisks } from "./target-contents.ts";
 
 const warning = ({ message }: { readonly message: string }): CheckProblem => ({ severity: "warn", short_error: message });
@@ -127,6 +128,7 @@ export async function structureProblems(
   for (const source of continues ? sources : []) contents.push(...(await earlierCopyRisks(source, target, signal)));
   if (isFresh && !contents.some((risk) => dmErrors.copyFinished.is(risk)))
     contents.push(...(await leftoverRisks(target, new Set([...prepared].filter((name) => !continued.has(name))), signal)));
+  if (isFresh) contents.push(...(await strayTableRisks(sources, target, fold, signal)));
   contents.push(...(await schemaRisks(target, schemas, fold, signal)));
   // First, since the report shows only the first warnings.
   return [...contents.map(warning), ...problems];

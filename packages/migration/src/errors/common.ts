@@ -160,6 +160,11 @@ export const commonErrors = {
     (union: string, part: string) => `the MERGE table ${union} is not migrated, so changes through it do not reach its part ${part}`,
     "If the application writes through it, please add it and all its parts to the task.",
   ),
+  strayTables: check(
+    26140,
+    (tables: string) => `only the target has ${tables}, which the copy will not remove`,
+    "If they are left from an earlier run, please drop them. If they belong there, nothing needs to change.",
+  ),
   filterGap: check(
     26131,
     (table: string, gap: string) => `the filters may leave ${table} with other rows in the target than you intend: ${gap}`,

@@ -1,0 +1,20 @@
+import { startMariadb } from "@skein/servers";
+import { expect, test } from "vitest";
+import { world } from "../sync/testing/running-unit.ts";
+import { testSubtask } from "../testing/subtask.ts";
+import { checkTask } from "./check-task.ts";
+
+test("the prechecks of a copy name the tables of the task that only the target has", async () => {
+  await using source = await startMariadb(world);
+  await using target = await startMariadb(world);
+  const tables = (schema: string, ...names: string[]) =>
+    `CREATE DATABASE ${schema}; ${names.map((name) => `CREATE TABLE ${schema}.${name} (id INT PRIMARY KEY);`).join("")}`;
+  await source.sql(`${tables("d", "t")} ${tables("e", "t")} CREATE SEQUENCE d.s`);
+  await target.sql(`${tables("d", "t", "old", "ignored")} ${tables("renamed", "t", "gone")} ${tables("e", "x")} ${tables("other", "x")}
+    CREATE SEQUENCE d.s; CREATE VIEW d.v AS SELECT 1`);
+  const blockAllowList = { doDbs: [], ignoreDbs: [], doTables: [], ignoreTables: [{ schema: "d", table: "ignored" }] };
+  const noExtracts = { extractTable: null, extractSchema: null, extractSource: null };
+  const routes = [{ schemaPattern: "e", tablePattern: "", targetSchema: "renamed", targetTable: "", ...noExtracts }];
+  const { text } = await checkTask(world, [testSubtask(source, target, { mode: "all", blockAllowList, routes })]);
+  expect(text).toMatch(/26140.*only the target has `d`.`old`, `renamed`.`gone`, which/);
+});

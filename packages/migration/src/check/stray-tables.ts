@@ -1,0 +1,35 @@
+/** Tables that the task would migrate, but that only the target has, as when the source has dropped them since a rehearsal. */
+import type { CodedError } from "@skein/base";
+import { type Connection, quoteTable } from "@skein/mysql";
+import { dmErrors } from "../errors.ts";
+import { routedTables, selectionOf } from "../filter/core/table-selection.ts";
+import { rowsIfThere } from "../live/servers.ts";
+import type { NameFolding } from "../sync/server-defaults.ts";
+import { readRoutedSchemas } from "./schema-defaults.ts";
+import type { Source } from "./source-facts.ts";
+
+const namesMax = 10;
+
+export async function strayTableRisks(
+  sources: readonly Source[],
+  target: Connection,
+  fold: NameFolding,
+  signal: AbortSignal,
+): Promise<CodedError[]> {
+  const keyOf = ({ schema, table }: { readonly schema: string; readonly table: string }) => fold(quoteTable(schema, table));
+  const written = new Set(sources.flatMap(routedTables).map(({ route }) => keyOf(route)));
+  const sql = "SELECT TABLE_SCHEMA, TABLE_NAME FROM information_schema.TABLES WHERE TABLE_TYPE IN ('BASE TABLE', 'SYSTEM VERSIONED')";
+  const all = ((await rowsIfThere(target, sql, signal)) ?? []).map(([schema = "", table = ""]) => ({ schema, table }));
+  const unwritten = all.filter((place) => !written.has(keyOf(place)));
+  const bySchema = Map.groupBy(unwritten, ({ schema }) => fold(schema));
+  const stray = new Set<string>();
+  for (const { subtask, connection } of sources) {
+    const { filter, router } = selectionOf(subtask);
+    for (const { name, to } of await readRoutedSchemas(connection, { filter, router }, subtask.metaSchema, signal))
+      for (const place of bySchema.get(fold(to)) ?? [])
+        if (filter.tableAllowed(name, place.table) && keyOf(router.route(name, place.table)) === keyOf(place))
+          stray.add(quoteTable(place.schema, place.table));
+  }
+  const more = stray.size > namesMax ? ` and ${stray.size - namesMax} more` : "";
+  return stray.size === 0 ? [] : [dmErrors.strayTables([[...stray].sort().slice(0, namesMax).join(", ") + more])];
+}
