@@ -10,7 +10,7 @@ import { createdSecondsOf, readSourceLog } from "../relay/source-log.ts";
 import { keyOf } from "../sync/core/table-key.ts";
 import { hasJsonTable } from "../sync/server-defaults.ts";
 import type { Landmark } from "../target/checkpoint-store.ts";
-import { bytesOf, textLiteral } from "../target/core/meta-tables.ts";
+import { bytesOf } from "../target/core/meta-tables.ts";
 import type { Pace, Unit, UnitStatus } from "../unit.ts";
 import { copyColumns } from "./core/columns.ts";
 import { withFloatDefaults, withReferenceSystems } from "./core/create-text.ts";
@@ -31,6 +31,7 @@ import {
   listTables,
   openSource,
   readDefinition,
+  readSchema,
   referenceSystems,
   type SourceTable,
   sourceTable,
@@ -122,13 +123,8 @@ class DumpUnit implements Unit {
     const landmark = await this.#landmarkAt(position, signal);
     const schemas = (await listSchemas(control, signal)).filter((schema) => filter.schemaAllowed(schema));
     for (const schema of new Set([...schemas, ...this.#tables.map((table) => table.schema)])) {
-      const { rows } = await control.query(
-        `SELECT DEFAULT_CHARACTER_SET_NAME, DEFAULT_COLLATION_NAME FROM information_schema.SCHEMATA WHERE SCHEMA_NAME = ${textLiteral(schema)}`,
-        signal,
-      );
-      const [charset, collation] = rows[0] ?? [];
-      const text = `${fileHead}CREATE DATABASE ${quoteIdentifier(schema)} DEFAULT CHARACTER SET ${charset ?? "utf8mb4"} COLLATE ${collation ?? "utf8mb4_general_ci"};\n`;
-      await folder.write(dumpFileName({ kind: "schema", schema }), text);
+      const found = await readSchema(control, schema, signal);
+      if (found !== null) await folder.write(dumpFileName({ kind: "schema", schema }), `${fileHead}${found.create};\n`);
     }
     const where = await readRowCondition(control, this.#config, clock.nowMs(), signal);
     const waiting = [...this.#tables];

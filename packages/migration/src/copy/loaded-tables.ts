@@ -7,7 +7,7 @@ import { dmErrors } from "../errors.ts";
 import type { Route, Router } from "../filter/core/router.ts";
 import type { TableFilter } from "../filter/core/table-filter.ts";
 import { selectionOf } from "../filter/core/table-selection.ts";
-import { bytesOf } from "../target/core/meta-tables.ts";
+import { bytesOf, textOf } from "../target/core/meta-tables.ts";
 import { shownTable } from "../target/core/shown-table.ts";
 import type { Target } from "../target/target.ts";
 import { floatDefaultsIn } from "./core/create-text.ts";
@@ -81,11 +81,14 @@ async function prepareSchemas(
   const defaults = new Map<string, SourceSchema>();
   for (const [name, file] of files) {
     if (file.kind !== "schema") continue;
-    const text = Buffer.from(await readWhole(folder, name, schemaBytesMax)).toString("utf8");
+    const bytes = await readWhole(folder, name, schemaBytesMax);
+    const text = Buffer.from(bytes).toString("utf8");
     const charset = /CHARACTER SET\s*=?\s*(\w+)/i.exec(text)?.[1];
     const collation = /COLLATE\s*=?\s*(\w+)/i.exec(text)?.[1];
+    // Without a collation, the statement would get the target's default.
+    const create = collation === undefined ? "" : textOf(statementsOf(bytes).find((sql) => sql.startsWith("CREATE DATABASE `")) ?? "");
     if (charset !== undefined)
-      defaults.set(file.schema, { charset, collation: collation ?? defaultCollation(charset.toLowerCase(), flavor), create: "" });
+      defaults.set(file.schema, { charset, collation: collation ?? defaultCollation(charset.toLowerCase(), flavor), create });
     // A schema with tables is created along with them, wherever they are routed.
     if (!filled.has(file.schema) && filter.schemaAllowed(file.schema))
       await createSchema(target, router.routeSchema(file.schema), defaults.get(file.schema) ?? null, flavor, signal);

@@ -1,7 +1,9 @@
 /** Within a family, the copy preserves exact definitions, rows that violate their constraints, counters, sequences and empty schemas. */
+
 import { type DatabaseServer, startMariadb, startMysql } from "@skein/servers";
 import { afterAll, afterEach, beforeAll, describe, expect, test } from "vitest";
 import { emptyTableFilter, type SubtaskConfig } from "../config/subtask-config.ts";
+import { dumpAndLoad } from "../sync/testing/history.ts";
 import { createCopyUnit } from "./copy-unit.ts";
 import { never, subtask, world } from "./testing/fixture.ts";
 
@@ -207,6 +209,11 @@ describe("MariaDB to MariaDB", () => {
     await copy(subtask(source, target, { blockAllowList: { ...emptyTableFilter, doDbs: ["d"] } }));
     expect(await target.sql("SHOW CREATE DATABASE d")).toEqual(await source.sql("SHOW CREATE DATABASE d"));
     expect(await target.sql("SHOW DATABASES LIKE 'e'")).toEqual([]);
+  });
+
+  test("a schema's comment, also through a dump", async () => {
+    await dumpAndLoad(source, target, "CREATE DATABASE e CHARSET latin1 COMMENT 'café; it''s'; CREATE TABLE e.t (id INT)");
+    expect(await target.sql("SHOW CREATE DATABASE e")).toEqual(await source.sql("SHOW CREATE DATABASE e"));
   });
 });
 
