@@ -42,6 +42,22 @@ test.each(["TRUNCATE e.u", "DROP TABLE e.u", "RENAME TABLE e.u TO e.old", "RENAM
   },
 );
 
+test.each(["pessimistic", "optimistic"] as const)(
+  "a table that is renamed to a shard can be merged by hand, shard-mode '%s'",
+  async (shardMode) => {
+    const prepared = await prepare(source, target, {
+      copied: "CREATE TABLE s1 (id INT PRIMARY KEY)",
+      logged: "INSERT s1 VALUES (1); CREATE TABLE new LIKE s1; INSERT new VALUES (2); RENAME TABLE new TO s2; INSERT s2 VALUES (3)",
+    });
+    await target.sql("RENAME TABLE d.s1 TO d.s");
+    const config = { ...prepared, shardMode, routes: [{ ...plain, schemaPattern: "d", tablePattern: "s?", targetTable: "s" }] };
+    await expect(catchUp(config)).rejects.toThrow("insert the rows of new into it, drop new, then resume");
+    await target.sql("INSERT d.s SELECT * FROM d.new; DROP TABLE d.new");
+    await catchUp(config);
+    expect(await target.sql("SELECT id FROM d.s")).toEqual([{ id: "1" }, { id: "2" }, { id: "3" }]);
+  },
+);
+
 const ignoring = (tablePattern: string, ...events: string[]): Partial<SubtaskConfig> => ({
   filters: [{ schemaPattern: "e", tablePattern, events, sqlPatterns: [], action: "Ignore" }],
 });

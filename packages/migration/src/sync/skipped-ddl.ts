@@ -37,8 +37,15 @@ export async function checkSkipped(
   const refuse = (problem: string) => dmErrors.ddlJob([excerpt(event.sql)], new Error(`${problem}, then resume`));
   for (const part of skipped) {
     const [rename] = statementRenames(part);
-    if (rename !== undefined && (await find(rename.from)) !== null)
-      throw refuse(`the target already has a table named ${rename.to.name}; rename or drop it`);
+    if (rename !== undefined && (await find(rename.from)) !== null) {
+      const { from, to } = rename;
+      const renamed = names.findLast(({ schema, name }) => options.router.route(schema, name).table === to.name);
+      throw refuse(
+        renamed !== undefined && (await isMerged(options, renamed, event, signal))
+          ? `the target's ${to.name} has the rows of other shards; insert the rows of ${from.name} into it, drop ${from.name}`
+          : `the target already has a table named ${to.name}; rename or drop it`,
+      );
+    }
     if (part.kind === "alterTable") {
       const problem = obstacle(part, (await find(part.table))?.columns ?? []);
       if (problem !== null) throw refuse(problem);
