@@ -73,6 +73,15 @@ describe("statements", () => {
     ]);
   });
 
+  test("a short-lived row is not removed after an ordered change has brought it back", () => {
+    const counting = plan("CREATE TABLE c (id INT NOT NULL AUTO_INCREMENT, v INT, PRIMARY KEY (id))");
+    const changes = new NetChanges();
+    changes.insert(counting, [9, 1], false);
+    changes.delete(counting, [9, 1], false);
+    changes.addPartial(counting, { before: null, after: [9, 2], needsOrder: true }, false);
+    expect(statementsOf(planBatch(changes, limits)).at(-1)).toMatch(/^INSERT .*\(9,2\)$/);
+  });
+
   test("a time that the target would change with the row keeps the source's value", () => {
     const touched = plan("CREATE TABLE c (id INT NOT NULL, v INT, at TIMESTAMP NULL ON UPDATE CURRENT_TIMESTAMP, PRIMARY KEY (id))");
     const changes = new NetChanges();

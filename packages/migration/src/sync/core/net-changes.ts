@@ -10,7 +10,7 @@
  */
 import type { Row } from "@skein/mysql";
 import { hasAll, type PartialChange, patched } from "./partial-rows.ts";
-import type { TablePlan } from "./table-plan.ts";
+import { numberIn, type TablePlan } from "./table-plan.ts";
 
 export interface Entry {
   /** Before the batch; null if the row was not there. */
@@ -106,7 +106,7 @@ export class NetChanges {
   readonly #counted = new Map<TablePlan, Counted>();
   /** Includes every plan. A rebuilt plan for the same rows shares the first one's counts. */
   readonly #countedOf = new Map<TablePlan, Counted>();
-  /** Target tables whose remaining changes keep their order, because one with a partial row image had to. */
+  /** Target tables whose remaining changes keep their order, because one had to. */
   readonly #ordered = new Set<string>();
   /** A MERGE table has changed. Any table without transactions may be a part of it, so their remaining changes keep their order. */
   #hasUnion = false;
@@ -150,6 +150,7 @@ export class NetChanges {
 
   insert(plan: TablePlan, row: Row, isSafe: boolean): void {
     this.#changes++;
+    if (plan.hasLooseCounter) this.#keepNumbers(plan, null, row);
     const isOrdered = this.#isOrdered(plan);
     if (plan.countsRows && !isOrdered) this.#countedFor(plan).add(plan, null, row, isSafe);
     else if (plan.identity === null || isOrdered) this.#serial.push({ plan, before: null, after: row, isSafe });
@@ -158,6 +159,7 @@ export class NetChanges {
 
   delete(plan: TablePlan, row: Row, isSafe: boolean): void {
     this.#changes++;
+    if (plan.hasLooseCounter) this.#keepNumbers(plan, row, null);
     const isOrdered = this.#isOrdered(plan);
     if (plan.countsRows && !isOrdered) this.#countedFor(plan).add(plan, row, null, isSafe);
     else if (plan.identity === null || isOrdered) this.#serial.push({ plan, before: row, after: null, isSafe });
@@ -166,6 +168,7 @@ export class NetChanges {
 
   update(plan: TablePlan, before: Row, after: Row, isSafe: boolean): void {
     this.#changes++;
+    if (plan.hasLooseCounter) this.#keepNumbers(plan, before, after);
     const isOrdered = this.#isOrdered(plan);
     if (plan.countsRows && !isOrdered) return this.#countedFor(plan).add(plan, before, after, isSafe);
     if (plan.identity === null || isOrdered) {
@@ -202,6 +205,14 @@ export class NetChanges {
     this.#hasPatches = true;
     if (entry === undefined) entries.set(key, { before: { row: before, plan }, after: { row: patch, plan }, image: before, plan });
     else if (entry.after !== null) entry.after = { row: patched(entry.after.row, patch), plan };
+  }
+
+  /** The target's counter must pass every id, so a change is not merged with an earlier one whose id it would hide. */
+  #keepNumbers(plan: TablePlan, before: Row | null, after: Row | null): void {
+    for (const row of [before, after]) {
+      const entry = row === null || plan.identity === null ? undefined : this.#tables.get(plan.target)?.entries.get(plan.identity(row));
+      if (entry !== undefined && hidesNumber(entry, after === null ? null : { row: after, plan })) this.#ordered.add(plan.target);
+    }
   }
 
   #isOrdered({ target, isUnion, isTransactional }: TablePlan): boolean {
@@ -259,4 +270,12 @@ export class NetChanges {
 
 function isOtherShards({ after }: Entry, plan: TablePlan): boolean {
   return after !== null && after.plan !== plan && after.plan.sourceKey !== plan.sourceKey;
+}
+
+function hidesNumber({ before, after, image, plan }: Entry, next: Entry["after"]): boolean {
+  const numberOf = (side: Entry["after"]) => (side === null ? 0 : (numberIn(side.plan, side.row) ?? 0));
+  // Of a row that came and went, `planBatch` shows the target its first image.
+  const passing = before === null ? { row: image, plan } : null;
+  const due = numberOf(after ?? passing);
+  return due > numberOf(before) && due > numberOf(next ?? passing);
 }

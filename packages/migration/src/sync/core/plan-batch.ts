@@ -18,7 +18,7 @@ import { serialStatements } from "./serial-statements.ts";
 import { type FoundRows, SoughtRows } from "./sought-rows.ts";
 import { StatementGroups, type StatementLimits } from "./statement-groups.ts";
 import { keyOf } from "./table-key.ts";
-import type { TablePlan } from "./table-plan.ts";
+import { numberIn, type TablePlan } from "./table-plan.ts";
 
 export interface BatchLimits extends StatementLimits {
   /** The maximum number of lanes. */
@@ -212,11 +212,6 @@ class PassingNumber {
   }
 }
 
-function numberIn({ counterIndex }: TablePlan, row: Row): number | bigint | null {
-  const number = counterIndex < 0 ? null : row[counterIndex];
-  return typeof number === "number" || typeof number === "bigint" ? number : null;
-}
-
 /** Neighbours in the target's index are handled together; for texts any fixed order will do. */
 function byKey(a: Item, b: Item): number {
   for (const part of a.entry.plan.key ?? []) {
@@ -314,9 +309,10 @@ function laneStatements({ items, serial, counted, passing }: LaneWork, limits: B
   const ordered = [...patches, ...serial];
   for (const { plan, before, after, isSafe } of ordered)
     if (before !== null && !isSafe && (after !== null || !plan.mayBeDeletedTwice)) sought?.add(plan, 1);
-  const rest = [...removals.statements(), ...puts.statements(), ...serialStatements(ordered, limits, isRepeat)];
+  const net = [...countedInserts(counted, limits), ...removals.statements(), ...puts.statements()];
+  // Before the ordered changes, which may bring a passing row back.
   const seen = passing.flatMap(({ plan, image }) => advanceCounter(plan, image, limits));
-  return [...countedInserts(counted, limits), ...rest, ...seen];
+  return [...net, ...seen, ...serialStatements(ordered, limits, isRepeat)];
 }
 
 /** A table's updates share their statements, whichever columns each changes: with few rows, statements are what takes the time. */

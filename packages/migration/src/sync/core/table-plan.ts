@@ -90,6 +90,8 @@ export interface TablePlan {
   readonly image: (row: Row) => string;
   /** The index of the source column that is AUTO_INCREMENT in the target; -1 if there is none. */
   readonly counterIndex: number;
+  /** That column is outside the key, so a row can change its number and stay the same row. */
+  readonly hasLooseCounter: boolean;
   readonly isTransactional: boolean;
   /** Changes to the target table can be rolled back to a savepoint. */
   readonly hasSavepoints: boolean;
@@ -243,6 +245,7 @@ export function planTable(
       uniques.length === 0,
     image: withNumbersApart(source, imageOf(columns.map(({ sourceIndex }) => sourceIndex).filter((index) => index >= 0))),
     counterIndex,
+    hasLooseCounter: counterIndex >= 0 && keyColumns?.every((at) => columns[at]?.sourceIndex !== counterIndex) === true,
     isTransactional: !ignoresSnapshots(target),
     hasSavepoints: dialect !== "tidb" && target.engine?.toLowerCase() === "innodb",
     plainInserts: hasPeriodKey || keepsRowStart || isSequence,
@@ -391,4 +394,10 @@ function foldOf(parts: readonly Fold[] | null): (row: Row) => string | null | un
 export function underFilters(plan: TablePlan, filters: { readonly skipsInserts: boolean; readonly skipsUpdates: boolean }): TablePlan {
   const ordered = filters.skipsInserts && !plan.isSequence ? { ...plan, identity: null, countsRows: false } : plan;
   return filters.skipsUpdates ? { ...ordered, mayBeStale: true } : ordered;
+}
+
+/** The value of the AUTO_INCREMENT column, if the row has one. */
+export function numberIn({ counterIndex }: TablePlan, row: Row): number | bigint | null {
+  const number = counterIndex < 0 ? null : row[counterIndex];
+  return typeof number === "number" || typeof number === "bigint" ? number : null;
 }
