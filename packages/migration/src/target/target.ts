@@ -27,6 +27,7 @@ import { classifyTargetErrno, isIgnorableDdlErrno, statementHead } from "./core/
 import { type CommitMark, CommitMarks } from "./core/commit-marks.ts";
 import { createFenceTables, createMetaSchema, metaTable, metaTableSuffixes, nameLiteral, textLiteral, textOf } from "./core/meta-tables.ts";
 import { strictMode } from "./core/strictness.ts";
+import { executeDdl } from "./execute-ddl.ts";
 import { takeOverSource } from "./take-over.ts";
 import { isMissingTable, StatementFailure, UnknownOutcome } from "./target-errors.ts";
 
@@ -362,7 +363,7 @@ class FencedTarget implements Target {
         const { assignments = [] } = options;
         if (assignments.length > 0) await runner.execute(`SET SESSION ${assignments.join(", ")}`, signal);
         try {
-          await runner.execute(sql, signal);
+          await executeDdl(runner, sql, signal);
           unanswered = runner.id;
           return true;
         } catch (error) {
