@@ -244,9 +244,20 @@ export async function finishTargetTable(
   if (found === null) return;
   const sql = isIndexed ? addIndexes({ schema: route.schema, name: route.table }, source, found.definition, dialectOf(target)) : null;
   if (sql !== null) await target.ddl(bytesOf(sql), { signal, schema: route.schema, assignments: asInSource });
+  await raiseCounter(target, route, found, options.nextNumber, signal);
+}
+
+/** `found` is the target's table. */
+export async function raiseCounter(
+  target: Target,
+  route: Route,
+  found: Pick<SourceDefinition, "definition" | "create">,
+  nextNumber: bigint,
+  signal: AbortSignal,
+): Promise<void> {
   const hasNumbers = found.definition.columns.some(({ autoIncrement }) => autoIncrement === true);
-  if (hasNumbers && nextNumberOf(found.create) < options.nextNumber) {
-    await target.ddl(`ALTER TABLE ${targetName(route)} AUTO_INCREMENT = ${options.nextNumber}`, { signal, assignments: asInSource });
+  if (hasNumbers && nextNumberOf(found.create) < nextNumber) {
+    await target.ddl(`ALTER TABLE ${targetName(route)} AUTO_INCREMENT = ${nextNumber}`, { signal, assignments: asInSource });
   }
 }
 

@@ -5,6 +5,7 @@
  * Order of effects: earlier rows and their checkpoint are durable, the group is asked, the statement runs, the group is told, and last
  * the checkpoint passes the statement, together with the new structures and holds. After a crash the group gives the same answer.
  */
+
 import { isCodedError } from "@skein/base";
 import {
   type DdlStatement,
@@ -36,6 +37,7 @@ import { onlineStatement } from "../sync/online-store.ts";
 import type { RebuiltDdl } from "../sync/rebuilt-ddl.ts";
 import { refuseOwnValues } from "../sync/refused-alters.ts";
 import type { SchemaCharsets } from "../sync/schema-charsets.ts";
+import { keepingCounter } from "../sync/table-counters.ts";
 import type { TimeZones } from "../sync/time-zones.ts";
 import { isCreatedByTool } from "../sync/tool-steps.ts";
 import { checkToolValues } from "../sync/tool-values.ts";
@@ -342,14 +344,10 @@ export class ShardDdl {
     const outcomes: DdlOutcome[] = [];
     for (const [at, statement] of part.statements.entries()) {
       if (steps[at] !== "run") this.#tracked(statement, part.table, turn);
-      if (steps[at] !== "skip")
-        outcomes.push(
-          await rebuilt.run(
-            [steps[at] === "run" ? statement : asRedefinition(statement, changes[at] as Change)],
-            this.#eventOf(statement),
-            signal,
-          ),
-        );
+      if (steps[at] === "skip") continue;
+      const due = steps[at] === "run" ? statement : asRedefinition(statement, changes[at] as Change);
+      const run = this.#toolTexts.has(statement) ? await keepingCounter(this.#options, due, signal) : due;
+      outcomes.push(await rebuilt.run([run], this.#eventOf(statement), signal));
     }
     tables.forget();
     const table = tracker.table(before.schema, before.name) ?? before;

@@ -219,6 +219,58 @@ test.each(["mariadb", "mysql"])("a short-lived row advances the counter in %s", 
   expect(await expectEqual(mariadb, target, "d")).toBe(2 * endings.length);
 });
 
+describe.each(["mariadb", "mysql"])("the counter in %s", (family) => {
+  const target = () => (family === "mysql" ? mysql : other);
+
+  test.each([
+    "REPLACE # VALUES (50, 1); DELETE FROM # WHERE id = 50",
+    "INSERT # VALUES (50, 2); UPDATE # SET id = 3 WHERE u = 2",
+    "INSERT # VALUES (50, 2); UPDATE # SET id = 3, u = 4 WHERE u = 2",
+    "INSERT # VALUES (40, 2); REPLACE # VALUES (50, 2); DELETE FROM # WHERE u = 2",
+    "INSERT # VALUES (50, 2); DELETE FROM # WHERE u = 2; INSERT # VALUES (3, 2)",
+  ])("passes an id outside the primary key: %s", async (changes) => {
+    const forEach = (sql: string) => ["KEY", "UNIQUE"].map((key) => sql.replaceAll("#", `d.t${key}`).replace("?", key)).join(";");
+    await check(mariadb, target(), {
+      copied: forEach("CREATE TABLE # (id INT AUTO_INCREMENT, u INT PRIMARY KEY, ? (id)); INSERT # VALUES (1, 1), (2, 9)"),
+      logged: forEach(`BEGIN; ${changes}; COMMIT`),
+    });
+    await target().sql(forEach("INSERT # (u) VALUES (7)"));
+    for (const table of ["tKEY", "tUNIQUE"]) expect(await target().sql(`SELECT id FROM d.${table} WHERE u = 7`)).toEqual([{ id: "51" }]);
+  });
+
+  test.each(["", "IF NOT EXISTS"])("starts where CREATE TABLE %s says, also in a table that was there", async (condition) => {
+    const create = `CREATE TABLE ${condition} t (id INT AUTO_INCREMENT PRIMARY KEY)`;
+    await catchUp(await prepare(mariadb, target(), { prepared: create, copied: "DO 0", logged: `${create} AUTO_INCREMENT=5000` }));
+    await target().sql("INSERT d.t VALUES ()");
+    expect(await target().sql("SELECT id FROM d.t")).toEqual([{ id: "5000" }]);
+  });
+
+  test.each([
+    ["", 2, "51"],
+    ["", 90, "90"],
+    ["pessimistic", 2, "51"],
+  ] as const)("does not go back at gh-ost's swap, with shard-mode '%s' and AUTO_INCREMENT=%i", async (shardMode, asked, id) => {
+    const config = await prepare(mariadb, target(), {
+      copied: "CREATE TABLE t (id INT AUTO_INCREMENT PRIMARY KEY)",
+      logged: `CREATE /* gh-ost */ TABLE _t_gho LIKE t; ALTER TABLE _t_gho ADD v INT; ALTER TABLE _t_gho AUTO_INCREMENT=${asked};
+        INSERT t VALUES (50); DELETE FROM t; RENAME TABLE t TO _t_del, _t_gho TO t`,
+    });
+    await catchUp({ ...config, shardMode });
+    await target().sql("INSERT d.t (v) VALUES (1)");
+    expect(await target().sql("SELECT id FROM d.t")).toEqual([{ id }]);
+  });
+});
+
+test.each(["to MySQL", "to MariaDB"])("tables that InnoDB takes only outside its strict mode arrive, %s", async (way) => {
+  const wide = Array.from({ length: 12 }, (_, at) => `c${at} TEXT`).join();
+  const tables = (name: string) => `SET innodb_strict_mode = 0;
+    CREATE TABLE ${name}_wide (id INT PRIMARY KEY, ${wide}) ROW_FORMAT=COMPACT; INSERT ${name}_wide (id) VALUES (1);
+    CREATE TABLE ${name}_blocks (id INT PRIMARY KEY) ROW_FORMAT=DYNAMIC KEY_BLOCK_SIZE=8;
+    CREATE TABLE ${name}_fixed (id INT PRIMARY KEY) ENGINE=MyISAM ROW_FORMAT=FIXED; ALTER TABLE ${name}_fixed ENGINE=InnoDB`;
+  const [source, target] = way === "to MySQL" ? [mariadb, mysql] : [mysql, other];
+  await check(source, target, { copied: tables("a"), logged: tables("b") });
+});
+
 const unusual = (name: string) => `SET sql_mode = 'IGNORE_BAD_TABLE_OPTIONS';
   CREATE TABLE ${name}_options (a INT shade='dark', UNIQUE (a) tone='low'); INSERT INTO ${name}_options VALUES (1);
   CREATE TABLE ${name}_counting (a INT DEFAULT (@n := @n + 1) COMMENT 'next', b INT); INSERT INTO ${name}_counting VALUES (1, 2);

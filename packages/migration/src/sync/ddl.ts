@@ -44,6 +44,7 @@ import {
   warnOfPresentColumns,
 } from "./shared-tables.ts";
 import { isView } from "./source-views.ts";
+import { startCounter } from "./table-counters.ts";
 import { realRenames } from "./temporary-renames.ts";
 import { TimeZones } from "./time-zones.ts";
 import { isSignedRetreat, ToolRuns } from "./tool-runs.ts";
@@ -104,6 +105,7 @@ export class DdlHandler {
       ? this.#instructed(logged, place.start, null, signal)
       : this.#sharded(shards, logged, place, signal).run());
     if (outline !== null && treatmentOf(outline).kind === "follow") await this.#restoreKeys(outline, event, signal);
+    if (outline?.what === "create table" && outcome.executed > 0) await startCounter(this.#options, logged, signal);
     await noteAlteredTables(this.#options, logged, outcome.changes, signal);
     if (outcome.executed > 0) await warnOfLastingDoubts({ ...this.#options, zones: this.#zones }, outcome.changes, logged, signal);
     // The source's defaults have changed even if the target's have not.

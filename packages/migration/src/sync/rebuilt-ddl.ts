@@ -46,6 +46,7 @@ import { refuseLossByRename } from "./refused-drops.ts";
 import { checkNumbers, numbersRows } from "./row-numbers.ts";
 import type { SchemaCharsets } from "./schema-charsets.ts";
 import { checkSkipped } from "./skipped-ddl.ts";
+import { keepingCounter } from "./table-counters.ts";
 import type { TimeZones } from "./time-zones.ts";
 import { checkSwap, checkTool, dropCopiedToolTable, toolAction } from "./tool-statements.ts";
 import { sessionEngine } from "./unlogged-options.ts";
@@ -160,7 +161,8 @@ export class RebuiltDdl {
             );
             // SQL patterns of filters are meant for the ALTER, not for the RENAME that stands for it.
             const alter = { ...copying, sql: ddl };
-            for (const single of this.#split(real, alter)) outcomes.push(await this.#real(single, alter, signal));
+            for (const single of this.#split(await keepingCounter(this.#options, real, signal), alter))
+              outcomes.push(await this.#real(single, alter, signal));
           }
         }
         // Deleted together with the checkpoint, since an earlier restart still needs the record.
