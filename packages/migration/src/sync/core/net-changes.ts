@@ -200,7 +200,9 @@ export class NetChanges {
   #patch(plan: TablePlan, key: string | number, before: Row, patch: Row, isSafe: boolean): void {
     const entries = this.#table(plan, isSafe);
     const entry = entries.get(key);
-    if (entry?.after != null && entry.after.plan !== plan) return this.addPartial(plan, { before, after: patch, needsOrder: true }, isSafe);
+    const isRenumbered = plan.hasLooseCounter && numberIn(plan, patch) !== null;
+    if (entry?.after != null && (entry.after.plan !== plan || isRenumbered))
+      return this.addPartial(plan, { before, after: patch, needsOrder: true }, isSafe);
     this.#changes++;
     this.#hasPatches = true;
     if (entry === undefined) entries.set(key, { before: { row: before, plan }, after: { row: patch, plan }, image: before, plan });
