@@ -84,10 +84,10 @@ export function commonType(all: readonly SqlType[], operation = "UNION"): SqlTyp
 
 function commonNumericType(first: SqlType, types: readonly SqlType[]): SqlType {
   const isUniform = types.every((type) => type.name === first.name && type.unsigned === first.unsigned);
-  if (!types.every(isExact)) return isUniform ? { ...doubleType, name: first.name } : doubleType;
+  const scale = largest(types, (type) => type.scale);
+  if (!types.every(isExact)) return { ...doubleType, name: isUniform ? first.name : doubleType.name, scale };
   if (types.every((type) => type.origin === "boolean")) return first;
   const length = largest(types, (type) => type.length - type.scale);
-  const scale = largest(types, (type) => type.scale);
   if (types.some((type) => type.kind === "decimal")) return decimalType(length + scale, scale);
   if (isUniform) return { ...bigintType, name: first.name, unsigned: first.unsigned, length };
   if (types.every((type) => type.unsigned)) return unsignedType;

@@ -59,6 +59,12 @@ test("a row filter finds accented text that the source does not", () => {
   expect(risks(table, ["c: some"], false, "location LIKE '%E%'")).toEqual([]);
 });
 
+test("a row filter takes an array for NULL", () => {
+  const of = (expression: string) => risks("(id int PRIMARY KEY, j json)", ["c: some"], false, expression);
+  expect(of("JSON_VALUE(j, '$.a') IS NULL")).toEqual([expect.stringContaining("NULL for arrays")]);
+  expect(of("JSON_VALUE(j, '$.a') = 'x'")).toEqual([]);
+});
+
 test("partitions are emptied in spite of a filter for their table", () => {
   const hashed = "(id int) PARTITION BY HASH (id)";
   expect(risks(hashed, ["c: truncate table", "c: drop table"])).toEqual([expect.stringContaining('"truncate table partition" is not')]);

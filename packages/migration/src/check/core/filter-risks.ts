@@ -16,8 +16,19 @@ type Change = (typeof changes)[number];
 const changes = ["insert", "update", "delete"] as const;
 const verbs = { insert: "INSERT INTO", update: "UPDATE", delete: "DELETE FROM" };
 
-/** The servers find only text that has as many bytes as the text they look for. */
-const searches = /\b(?:INSTR|LOCATE|POSITION)\s*\(/i;
+/** Functions on whose results a source may disagree with a filter. */
+const disputed: readonly (readonly [RegExp, (filter: string) => string])[] = [
+  // The servers find only text that has as many bytes as the text they look for.
+  [
+    /\b(?:INSTR|LOCATE|POSITION)\s*\(/i,
+    (filter) => `the search in filter ${filter} ignores accents where the collation does, unlike the source's; LIKE agrees with the source`,
+  ],
+  [
+    /\bJSON_VALUE\s*\([^()]*\)\s*IS\b/i,
+    (filter) =>
+      `JSON_VALUE in filter ${filter} is NULL for arrays and objects, unlike in MySQL 8.0; JSON_EXTRACT tells whether a member exists`,
+  ],
+];
 
 export function createFilterRisks(config: Filters, isMigrated: (schema: string, table: string) => boolean): FilterRisks {
   const events = createEventFilter(config.filters, config);
@@ -80,15 +91,11 @@ export function createFilterRisks(config: Filters, isMigrated: (schema: string, 
       )
       .map((change) => `an sql-pattern never matches the ${change}s of a row binlog; name "${change}" in events`);
   };
-  const searchGaps = (source: TableDefinition) =>
-    rowRules(source)
-      .filter((rule) =>
-        searches.test([rule.insertValueExpr, rule.updateOldValueExpr, rule.updateNewValueExpr, rule.deleteValueExpr].join()),
-      )
-      .map(
-        ({ name }) =>
-          `the search in filter ${name} ignores accents where the collation does, unlike the source's; LIKE agrees with the source`,
-      );
+  const functionGaps = (source: TableDefinition) =>
+    rowRules(source).flatMap((rule) => {
+      const text = [rule.insertValueExpr, rule.updateOldValueExpr, rule.updateNewValueExpr, rule.deleteValueExpr].join();
+      return disputed.filter(([pattern]) => pattern.test(text)).map(([, gap]) => gap(rule.name));
+    });
   return (source, existing, logsCascades) =>
     [
       ...new Set([
@@ -98,7 +105,7 @@ export function createFilterRisks(config: Filters, isMigrated: (schema: string, 
         ...uniqueGaps(source, existing ?? source),
         ...replaceGaps(source),
         ...ruleGaps(source),
-        ...searchGaps(source),
+        ...functionGaps(source),
       ]),
     ].map((gap) => dmErrors.filterGap([quoteTable(source.schema, source.name), gap]));
 }

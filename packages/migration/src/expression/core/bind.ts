@@ -25,7 +25,7 @@ export type BindColumn = (name: string, isTestedForNull: boolean) => Expression;
 
 const literalCollation = "utf8mb4_general_ci";
 const comparisons: ReadonlySet<string> = new Set(["=", "<=>", "<>", "<", "<=", ">", ">=", "in", "between"]);
-const connectives: ReadonlySet<string> = new Set(["and", "or", "not"]);
+const connectives: ReadonlySet<string> = new Set(["and", "or", "not", "isTrue", "isFalse"]);
 const unknownFunction = 1305;
 const wrongArgumentCount = 1582;
 /** CASE and comparisons of lists repeat their operands, which multiplies when they are nested. */

@@ -28,6 +28,7 @@ const columns: readonly (readonly [ColumnDefinition, Value])[] = [
   [column("doc", { name: "json" }), Buffer.from(documentText).toString("latin1")],
   [column("loose", { name: "longtext", charset: "utf8mb4", collation: "utf8mb4_bin" }), Buffer.from(documentText).toString("latin1")],
   [column("spot", { name: "point" }), "x"],
+  [column("cost", { name: "float", length: 8, decimals: 2 }), 19.99],
 ];
 const table: TableDefinition = {
   schema: "shop",
@@ -48,6 +49,9 @@ const evaluate = (text: string): string | null => {
 
 describe("expressions", () => {
   test.each([
+    ["IFNULL(cost, 0) = 19.99 AND GREATEST(cost, 0) >= 19.99 AND IF(id, cost, 0.5) = 19.99", "1"],
+    ["IFNULL(cost, ratio) = 19.99", "0"],
+    ["doc->'$.f' IS TRUE AND doc->'$.f' IS NOT FALSE", "1"],
     // three-valued logic
     ["none = 1 OR id = 7", "1"],
     ["none = 1 AND id = 7", null],
