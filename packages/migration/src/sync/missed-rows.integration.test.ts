@@ -3,8 +3,8 @@
 import { type DatabaseServer, startMariadb, startMysql } from "@skein/servers";
 import { afterAll, beforeAll, describe, expect, test } from "vitest";
 import { largeTable } from "./testing/corner-histories.ts";
-import { doubtsOf, prepare, warningsOf } from "./testing/history.ts";
-import { expectEqual, world } from "./testing/running-unit.ts";
+import { comparingRows, doubtsOf, prepare, warningsOf } from "./testing/history.ts";
+import { comparedWarnings, expectEqual, start, synced, world } from "./testing/running-unit.ts";
 
 const servers = new AsyncDisposableStack();
 let mariadb: DatabaseServer;
@@ -113,4 +113,19 @@ describe.each([
     expect(await warningsOf(await prepare(...pair(), { copied, logged }))).toEqual([]);
     expect(await expectEqual(...pair(), "d")).toBe(5);
   });
+});
+
+test("a bulk load has its table sampled at once, since the source may not have kept what it logged", async () => {
+  const config = comparingRows(await prepare(mariadb, mysql, { copied: "CREATE TABLE t (id INT PRIMARY KEY)", logged: "DO 0" }));
+  const running = start(config);
+  try {
+    await synced(running, config);
+    expect(await comparedWarnings(running)).toEqual([]);
+    await mysql.sql("INSERT d.t VALUES (2)");
+    await mariadb.sql("SET unique_checks = 0, foreign_key_checks = 0; INSERT d.t VALUES (1)");
+    await synced(running, config);
+    expect(await comparedWarnings(running)).toMatchObject([{ code: 36174 }]);
+  } finally {
+    await running.kill();
+  }
 });

@@ -1,6 +1,6 @@
 /** Warnings for changes of rows that may not have had the effect that they had in the source. Cheap enough to call for every event. */
 
-import { quoteTable, type RowsEvent } from "@skein/mysql";
+import { quoteTable, type RowsEvent, type TableMap } from "@skein/mysql";
 import { type Scope, scopeOfTask } from "../compare/core/scope.ts";
 import type { SubtaskConfig } from "../config/subtask-config.ts";
 import { tableKind } from "../copy/core/row-rules.ts";
@@ -26,6 +26,8 @@ export class RowDoubts {
   readonly #options: RowDoubtsOptions;
   readonly #scope: Scope;
   readonly #apart: CopiedApart;
+  /** A table gets a new map when it is created or truncated. */
+  readonly #bulkLoaded = new WeakSet<TableMap>();
 
   constructor(options: RowDoubtsOptions) {
     this.#options = options;
@@ -35,7 +37,9 @@ export class RowDoubts {
   }
 
   /** For every event, whether it is applied or not. A cascade is right only if all its tables' copies have it, or none has. */
-  read({ table: { schema, table }, action, foreignKeyChecks, hasCascades }: RowsEvent, { end, gtid }: EventPlace): void {
+  read({ table: map, action, foreignKeyChecks, uniqueChecks, hasCascades }: RowsEvent, { end, gtid }: EventPlace): void {
+    const { schema, table } = map;
+    if (action === "insert" && !foreignKeyChecks && !uniqueChecks) this.#sampleBulkLoad(map);
     if (action === "insert" || !foreignKeyChecks || hasCascades === true) return;
     const { tables } = this.#options;
     for (const child of this.#apart.below(schema, table)) {
@@ -71,6 +75,14 @@ export class RowDoubts {
     const definition = this.#options.copy?.table(schema, table)?.definition;
     if (definition != null && tableKind(definition) === "merge")
       this.#warn(schema, table, "it was written to while the parts of this MERGE table were copied");
+  }
+
+  /** When such a load into an empty table fails, MariaDB undoes all of it, but may log its rows. */
+  #sampleBulkLoad(map: TableMap): void {
+    const { tables, altered } = this.#options;
+    if (this.#bulkLoaded.has(map)) return;
+    this.#bulkLoaded.add(map);
+    if (tables.isWanted(map.schema, map.table)) altered?.addRoutine([{ schema: map.schema, name: map.table }]);
   }
 
   #mayBeDoubled(plan: TablePlan, cause: string): void {
