@@ -28,6 +28,7 @@ import { overruledEntries, readTables, type Source, unmatchedEntries, variable }
 import { switchedCheckRisks } from "./source-programs.ts";
 import { strayTableRisks } from "./stray-tables.ts";
 import { begunTables, earlierCopyRisks, leftoverRisks, writtenTableRisks } from "./target-contents.ts";
+import { unknownZoneRisks } from "./unknown-zones.ts";
 
 const warning = ({ message }: { readonly message: string }): CheckProblem => ({ severity: "warn", short_error: message });
 
@@ -99,6 +100,7 @@ export async function structureProblems(
         ...crossing.map((cascade) => dmErrors.definitionDiffers([quoteTable(own.schema, own.table), [cascade]])),
         ...valueRisks(own.definition, there, target.isTiDB, connection.flavor !== target.flavor),
         ...(connection.flavor === "mysql" || (target.flavor === "mysql" && !target.isTiDB) ? partitionRisks(own.definition, there) : []),
+        ...(await unknownZoneRisks(target, there ?? own.definition, signal)),
         ...versionRisks(own.definition, there, connection, target),
         ...(losesJsonTypes ? jsonRisks(own.definition, there) : []),
         ...(replicates && !hasCascades ? cascadeRisks(own.definition, isMigrated) : []),

@@ -165,6 +165,11 @@ export const commonErrors = {
     (tables: string) => `only the target has ${tables}, which the copy will not remove`,
     "If they are left from an earlier run, please drop them. If they belong there, nothing needs to change.",
   ),
+  zoneNotInTarget: check(
+    26141,
+    (table: string, zone: string) => `${table} uses CONVERT_TZ(), which gives NULL in the target for time zones such as ${zone}`,
+    "Please load the target's time zone tables with `mysql_tzinfo_to_sql`. If stored or indexed values were already computed there, copy the table again.",
+  ),
   filterGap: check(
     26131,
     (table: string, gap: string) => `the filters may leave ${table} with other rows in the target than you intend: ${gap}`,

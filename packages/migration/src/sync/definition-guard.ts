@@ -6,6 +6,7 @@
  *      ▲                                   │
  *      └────── a statement names it ───────┘
  */
+
 import { type CodedError, type Logger, TaskGroup, unlessAborted, type World } from "@skein/base";
 import {
   type Connection,
@@ -22,6 +23,7 @@ import { keyOrderRisks, memberCascadeRisks, missedCascadeRisks, staleDeleteRisks
 import { cascadeRisks, memberRisks, partitionRisks, valueRisks } from "../check/core/value-risks.ts";
 import { readRoutedSchemas, schemaRisks } from "../check/schema-defaults.ts";
 import { writtenTableRisks } from "../check/target-contents.ts";
+import { unknownZoneRisks } from "../check/unknown-zones.ts";
 import { compareDefinition, type Shown, showTable } from "../compare/definitions.ts";
 import { listTables, logsCascades } from "../copy/source.ts";
 import { dmErrors, isServerFault } from "../errors.ts";
@@ -323,6 +325,7 @@ async function warningsOf(
     ...warnings,
     ...valueRisks(own.definition, there, target.isTiDB, own.flavor !== target.flavor),
     ...(own.flavor === "mysql" || (target.flavor === "mysql" && !target.isTiDB) ? partitionRisks(own.definition, there) : []),
+    ...(await unknownZoneRisks(target, there, signal)),
     ...versionRisks(own.definition, there, { flavor: own.flavor, serverVersion }, target),
     ...memberRisks(own.definition, there),
     ...(hasCascades || cascadesDiffer ? keyOrderRisks(own.definition, cascadesDiffer) : []),

@@ -21,7 +21,7 @@ export interface Conversions {
   readonly arePortable: boolean;
   /** Whether 30 February becomes a date or NULL then depends on `sql_mode`. */
   readonly parsesDates: boolean;
-  /** It prints a computed decimal, or reads a YEAR as a date. Versions of MySQL differ in both. */
+  /** It prints a computed decimal, converts a YEAR, or mixes kinds of time. Versions of MySQL differ in these. */
   readonly dependsOnVersion: boolean;
 }
 
@@ -147,6 +147,7 @@ class Walk {
     }
     const kinds = args.map((arg) => this.#kind(arg));
     const [first = "null", second = "null"] = kinds;
+    if (mixesTimes(name, kinds)) this.dependsOnVersion = true;
     if (name === "date_add" || name === "date_sub") {
       this.#convert(first, "moment");
       const unit = args[2];
@@ -195,7 +196,8 @@ class Walk {
     if (portableInto[from].includes(to)) return;
     this.arePortable = false;
     if (moments.includes(to) && !moments.includes(from) && !/^(?:time|year|other)$/.test(from)) this.parsesDates = true;
-    if ((from === "computed" && to === "text") || (from === "year" && moments.includes(to))) this.dependsOnVersion = true;
+    const convertsYear = (from === "year" && moments.includes(to)) || (to === "year" && moments.includes(from));
+    if ((from === "computed" && to === "text") || convertsYear) this.dependsOnVersion = true;
   }
 
   #unknown(): Kind {
@@ -217,6 +219,15 @@ const literalKinds: Readonly<Record<Ast.Literal["type"], Kind>> = {
   time: "time",
   timestamp: "datetime",
 };
+
+/** Versions agree on the difference of two like values, and on adding a TIME. */
+function mixesTimes(name: string, kinds: readonly Kind[]): boolean {
+  const [first, second = "time"] = kinds;
+  if (name === "from_days") return true;
+  if (/^(?:timediff|addtime|subtime|timestamp|time_format|extract)$/.test(name) && kinds.includes("text")) return true;
+  if (name === "timediff") return first !== second || first === "date";
+  return /^(?:addtime|subtime|timestamp)$/.test(name) && second !== "time" && second !== "formatted";
+}
 
 /** Only MySQL applies bit operators to bytes. */
 function operandOf(operator: Ast.Operator, kind: Kind): Parameter {

@@ -30,8 +30,8 @@ export function generatedRisks(
   return risks;
 }
 
-/** MariaDB 11 has other default collations for Unicode, and another range for FROM_UNIXTIME(). */
-const changedInMariadb = / (?:using|charset) (?:utf|ucs)\w+\)|\bfrom_unixtime\(/;
+/** MariaDB 11 has other default collations for Unicode, and another range for FROM_UNIXTIME() and CONVERT_TZ(). */
+const changedInMariadb = / (?:using|charset) (?:utf|ucs)\w+\)|\b(?:from_unixtime|convert_tz)\(/;
 
 /** Between two series of one family. `existing` is null if the target has no such table yet. */
 export function versionRisks(

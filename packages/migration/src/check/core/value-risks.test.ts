@@ -145,10 +145,16 @@ test.each([
   ["TEXT AS (`t` + 0)", 1],
   ["TEXT AS (md5(`n` * `n`))", 1],
   ["INT AS (year(`y`))", 1],
+  ["YEAR AS (`d`)", 1],
+  ["TIME AS (timediff(`t`, `d`))", 1],
+  ["DATETIME AS (addtime(`d`, `d`))", 1],
+  ["INT AS (extract(hour from json_unquote(`j`)))", 1],
+  ["TIME AS (timediff(`t`, `t`))", 0],
+  ["DATETIME AS (timestamp(`d`, `t`))", 0],
   ["DECIMAL(9, 2) AS (`n` * `n`)", 0],
   ["TEXT AS (json_extract(`j`, '$.a'))", 0],
 ])("between series of MySQL, %s has %i warnings", (column, count) => {
-  const sql = `CREATE TABLE t (t TIME(3), n DECIMAL(9, 4), y YEAR, j JSON, g ${column})`;
+  const sql = `CREATE TABLE t (t TIME(3), n DECIMAL(9, 4), y YEAR, j JSON, d DATE, g ${column})`;
   const table = parseCreateTable(sql, { flavor: "mysql", schema: "d" });
   const server = (serverVersion: string) => ({ flavor: "mysql", serverVersion, isTiDB: false }) as const;
   expect(versionRisks(table, null, server("8.0.33"), server("9.7.4"))).toHaveLength(count);
