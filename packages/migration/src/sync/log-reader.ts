@@ -406,7 +406,10 @@ export class LogReader {
     // A versioned table logs a delete as an update, and an update with an insert, so its changes are judged once they are decoded.
     if (rows.periodEnd === null && isIgnored(state, action)) return null;
     guard.observe(at, event.timestamp);
-    const isPartial = !rows.decoder.isComplete(event) || lacksComputedColumn(rows.plan, event);
+    const isPartial =
+      !rows.decoder.isComplete(event) ||
+      lacksComputedColumn(rows.plan, event) ||
+      (rows.filter !== null && lacksComputedColumn(rows.filter, event));
     let changes = isPartial ? withDefaults(rows.plan, event, rows.decoder.decodePartial(event)) : rows.decoder.decode(event);
     const { sourceKey } = rows.plan;
     if (isPartial && mayHideReplace(rows.plan, event))

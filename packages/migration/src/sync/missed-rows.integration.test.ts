@@ -129,3 +129,14 @@ test("a bulk load has its table sampled at once, since the source may not have k
     await running.kill();
   }
 });
+
+test("a row filter does not take a virtual column that the binlog lacks for NULL", async () => {
+  await using source = await startMariadb(world, { release: "mariadb-11" });
+  const copied = "CREATE TABLE t (id INT PRIMARY KEY, g INT AS (id * 2) VIRTUAL); INSERT t (id) VALUES (1), (2), (3)";
+  const config = await prepare(source, mariadb, { copied, logged: "DELETE FROM t" });
+  const rule = { name: "keep", schema: "d", table: "t", insertValueExpr: "", updateOldValueExpr: "", updateNewValueExpr: "" };
+  const keeping = (deleteValueExpr: string) => warningsOf({ ...config, expressionFilters: [{ ...rule, deleteValueExpr }] });
+  await expect(keeping("g = 4")).rejects.toThrow(/36107.*needs column g.*write the column's expression/);
+  await keeping("id * 2 = 4");
+  expect(await mariadb.sql("SELECT id FROM d.t")).toEqual([{ id: "2" }]);
+});

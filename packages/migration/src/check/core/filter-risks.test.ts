@@ -65,6 +65,12 @@ test("a row filter takes an array for NULL", () => {
   expect(of("JSON_VALUE(j, '$.a') = 'x'")).toEqual([]);
 });
 
+test("a row filter hashes text in another charset than the source does", () => {
+  const of = (expression: string) => risks("(id int PRIMARY KEY, x text CHARSET cp1251, y text)", ["c: some"], false, expression);
+  expect(of("crc32(X) % 4 = 1")).toEqual([expect.stringContaining("in UTF-8, not in cp1251")]);
+  expect([...of("hex(y) = '41'"), ...of("char_length(x) = 1")]).toEqual([]);
+});
+
 test("partitions are emptied in spite of a filter for their table", () => {
   const hashed = "(id int) PARTITION BY HASH (id)";
   expect(risks(hashed, ["c: truncate table", "c: drop table"])).toEqual([expect.stringContaining('"truncate table partition" is not')]);

@@ -1,8 +1,10 @@
 /** Filters judge one table and one kind of event at a time. Cascades and partitions remove rows in ways that they do not see, and a row without a key is found by its values. */
+
 import type { CodedError } from "@skein/base";
 import { findColumn, type IndexDefinition, ignoresForeignKeys, quoteTable, type TableDefinition } from "@skein/mysql";
 import type { SubtaskConfig } from "../../config/subtask-config.ts";
 import { dmErrors } from "../../errors.ts";
+import { mayReadColumn, ruleText } from "../../expression/core/rule-text.ts";
 import { createEventFilter, type EventFilter } from "../../filter/core/event-filter.ts";
 import { isCascading } from "../../sync/core/foreign-key-roles.ts";
 import type { PlaceName } from "../../sync/core/written-statement.ts";
@@ -29,6 +31,8 @@ const disputed: readonly (readonly [RegExp, (filter: string) => string])[] = [
       `JSON_VALUE in filter ${filter} is NULL for arrays and objects, unlike in MySQL 8.0; JSON_EXTRACT tells whether a member exists`,
   ],
 ];
+const readsBytes = /\b(?:(?:(?:OCTET_|BIT_)?LENGTH|CRC32|MD5|SHA[12]?|HEX|ASCII|ORD|TO_BASE64)\s*\(|BINARY\b)/i;
+const knownCharsets = /^(?:utf8\w*|ascii|latin1|binary)$/;
 
 export function createFilterRisks(config: Filters, isMigrated: (schema: string, table: string) => boolean): FilterRisks {
   const events = createEventFilter(config.filters, config);
@@ -93,8 +97,14 @@ export function createFilterRisks(config: Filters, isMigrated: (schema: string, 
   };
   const functionGaps = (source: TableDefinition) =>
     rowRules(source).flatMap((rule) => {
-      const text = [rule.insertValueExpr, rule.updateOldValueExpr, rule.updateNewValueExpr, rule.deleteValueExpr].join();
-      return disputed.filter(([pattern]) => pattern.test(text)).map(([, gap]) => gap(rule.name));
+      const text = ruleText(rule);
+      const recoded = readsBytes.test(text)
+        ? source.columns.filter(({ name, type }) => !knownCharsets.test(type.charset ?? "binary") && mayReadColumn(rule, name))
+        : [];
+      return [
+        ...disputed.filter(([pattern]) => pattern.test(text)).map(([, gap]) => gap(rule.name)),
+        ...recoded.map(({ name, type }) => `filter ${rule.name} sees the bytes of column ${name} in UTF-8, not in ${type.charset}`),
+      ];
     });
   return (source, existing, logsCascades) =>
     [

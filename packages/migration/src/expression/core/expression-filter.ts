@@ -2,17 +2,21 @@
  * Row filters by SQL expressions: a row whose expression is TRUE is not replicated (NULL is not TRUE). An UPDATE is left out
  * when both of its expressions are TRUE; one that is not written counts as TRUE.
  */
+
 import type { Row, TableDefinition } from "@skein/mysql";
 import type { ExpressionFilterRule } from "../../config/subtask-config.ts";
 import { dmErrors } from "../../errors.ts";
 import { compileExpression, type Expression } from "./compile.ts";
 import { type LocalTime, localTimeOf } from "./local-time.ts";
 import { ExpressionError } from "./parse.ts";
+import { mayReadColumn } from "./rule-text.ts";
 import { truth } from "./values.ts";
 
 export interface RowFilter {
   readonly skipsInserts: boolean;
   readonly skipsUpdates: boolean;
+  /** Indexes of the generated columns that it may read. */
+  readonly computedColumns: readonly number[];
   /** `before` for update and delete, `after` for insert and update; values in the order of the table's columns. */
   keepRow(kind: "insert" | "update" | "delete", before: Row | null, after: Row | null): boolean;
 }
@@ -48,6 +52,9 @@ export function createExpressionFilter(
       const filter: RowFilter = {
         skipsInserts: compiled.some(({ insert }) => insert !== null),
         skipsUpdates: compiled.some(({ updateOld, updateNew }) => updateOld !== null || updateNew !== null),
+        computedColumns: table.columns.flatMap(({ name, generated }, at) =>
+          generated !== undefined && own.some((rule) => mayReadColumn(rule, name)) ? at : [],
+        ),
         keepRow: (kind, before, after) => !compiled.some((rule) => isDropped(rule, kind, before ?? [], after ?? [])),
       };
       byTable.set(table, filter);

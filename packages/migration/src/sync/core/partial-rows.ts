@@ -7,6 +7,7 @@
  *
  * Most of them can be repeated, and run in any lane. The others need the row exactly as it was, so they run once and in order.
  */
+import type { CodedError } from "@skein/base";
 import { type PartialRow, quoteTable, type Row, type RowsEvent, updatesDirectly } from "@skein/mysql";
 import { dmErrors } from "../../errors.ts";
 import type { RowFilter } from "../../expression/core/expression-filter.ts";
@@ -27,8 +28,8 @@ export interface PartialFacts {
   readonly mayBeApplied: boolean;
 }
 
-/** MariaDB may omit generated columns even from FULL images, which matters if the target stores them as plain columns. */
-export function lacksComputedColumn({ computedColumns }: TablePlan, { beforeColumns, afterColumns }: RowsEvent): boolean {
+/** MariaDB may omit generated columns even from FULL images, which matters if the target stores them plainly or a filter reads them. */
+export function lacksComputedColumn({ computedColumns }: TablePlan | RowFilter, { beforeColumns, afterColumns }: RowsEvent): boolean {
   if (computedColumns.length === 0) return false;
   return computedColumns.some((index) => lacks(beforeColumns, index) || lacks(afterColumns, index));
 }
@@ -63,7 +64,11 @@ export function guardedFilter(plan: TablePlan, filter: RowFilter): RowFilter {
         const column = typeof property === "string" && /^\d+$/.test(property) ? plan.sourceColumns[Number(property)] : undefined;
         const value: unknown = Reflect.get(values, property);
         if (column === undefined || value !== undefined) return value;
-        throw lacking(plan, `an expression filter needs column ${column.name}`);
+        const error = lacking(plan, `an expression filter needs column ${column.name}`);
+        if (column.generated === undefined) throw error;
+        throw error.with({
+          workaround: "Please write the column's expression in the filter instead of its name, then stop and start the task.",
+        });
       },
     });
   return { ...filter, keepRow: (kind, before, after) => filter.keepRow(kind, guarded(before), guarded(after)) };
@@ -154,6 +159,6 @@ function mayDependOn(plan: TablePlan, index: number, isChanged: (index: number) 
   );
 }
 
-function lacking({ sourceSchema, sourceTable }: TablePlan, problem: string): Error {
+function lacking({ sourceSchema, sourceTable }: TablePlan, problem: string): CodedError {
   return dmErrors.rowImageLacking([quoteTable(sourceSchema, sourceTable), problem]);
 }
