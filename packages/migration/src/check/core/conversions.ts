@@ -21,7 +21,7 @@ export interface Conversions {
   readonly arePortable: boolean;
   /** Whether 30 February becomes a date or NULL then depends on `sql_mode`. */
   readonly parsesDates: boolean;
-  /** It prints a computed decimal, converts a YEAR, or mixes kinds of time. Versions of MySQL differ in these. */
+  /** It prints a computed decimal, converts a YEAR, searches text, or mixes kinds of time. Versions of MySQL differ in these. */
   readonly dependsOnVersion: boolean;
 }
 
@@ -147,7 +147,7 @@ class Walk {
     }
     const kinds = args.map((arg) => this.#kind(arg));
     const [first = "null", second = "null"] = kinds;
-    if (mixesTimes(name, kinds)) this.dependsOnVersion = true;
+    if (mixesTimes(name, kinds) || isChangedTextCall(name, args)) this.dependsOnVersion = true;
     if (name === "date_add" || name === "date_sub") {
       this.#convert(first, "moment");
       const unit = args[2];
@@ -227,6 +227,11 @@ function mixesTimes(name: string, kinds: readonly Kind[]): boolean {
   if (/^(?:timediff|addtime|subtime|timestamp|time_format|extract)$/.test(name) && kinds.includes("text")) return true;
   if (name === "timediff") return first !== second || first === "date";
   return /^(?:addtime|subtime|timestamp)$/.test(name) && second !== "time" && second !== "formatted";
+}
+
+/** MySQL 8.0 finds only text with as many bytes as it looks for, and pads with nothing to an empty string. */
+function isChangedTextCall(name: string, [, , padding]: readonly Ast.Expression[]): boolean {
+  return /^(?:locate|instr|position)$/.test(name) || (/^[lr]pad$/.test(name) && padding?.kind === "literal" && padding.value === "");
 }
 
 /** Only MySQL applies bit operators to bytes. */
