@@ -442,6 +442,13 @@ export const unitErrors = {
     "Please run `validation repair --all-rows`, and read its plan: it also deletes rows that others wrote to the target. If the tables are meant to differ, set `compare-rows: false`.",
     { level: "medium" },
   ),
+  filterDisagrees: syncUnit(
+    36190,
+    (filter: string, table: string, values: string, isTrueInSource: boolean) =>
+      `filter ${filter} has judged rows of ${table} differently from the source: for ${values} it is true only in the ${isTrueInSource ? "source" : "worker"}`,
+    "Please rewrite the filter with `update-task`, correct such rows in the target, and run `validation clear-warnings`.",
+    { level: "medium" },
+  ),
   rowCountsDiffer: syncUnit(
     36188,
     (table: string, source: number, target: number) => `${table} has ${target} rows in the target, but ${source} in the source`,

@@ -1,4 +1,4 @@
-/** The loop of the checks that look at the target beside replication. */
+/** The loop of the checks that look at a server beside replication. */
 import type { Logger, World } from "@skein/base";
 import { dmErrors, isServerFault } from "../errors.ts";
 

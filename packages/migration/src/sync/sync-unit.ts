@@ -6,7 +6,7 @@
  *                       └────────▶ statements (drain, ddl, checkpoint with structures)
  *   progress: status and lag     definition-guard: warnings     error-commands: `binlog`     schema-commands: `binlog-schema`
  *   log-watch: a binlog that was reset     row-guard: rows at a start and after schema changes     row-warnings: warnings that outlast the unit
- *   follow-stream: runs the reader and these watchers
+ *   filter-guard: row filters that disagree with the source     follow-stream: runs the reader and these watchers
  *
  * While one batch is in flight the next one grows: a slow target makes large batches, a quick one small ones. Memory is bounded
  * by the batch limits: a transaction that is larger is applied in parts, with the checkpoint staying before it.
@@ -40,6 +40,7 @@ import { TemporaryTables } from "./core/temporary-tables.ts";
 import { DefinitionGuard } from "./definition-guard.ts";
 import { checkEarlierCopy } from "./earlier-copy.ts";
 import { type OperatorCommand, operatorsOf, runOperatorCommand, withPlace } from "./error-commands.ts";
+import { FilterGuard } from "./filter-guard.ts";
 import { followStream } from "./follow-stream.ts";
 import { LogHistory } from "./log-history.ts";
 import { LogReader } from "./log-reader.ts";
@@ -121,6 +122,7 @@ class Syncer implements SyncUnit {
   readonly #progress: Progress;
   readonly #rowWarnings: RowWarnings;
   readonly #definitions: DefinitionGuard;
+  readonly #filterGuard: FilterGuard | null;
   readonly #kill = new AbortController();
   #flavor: "mysql" | "mariadb";
   #target: Target | null = null;
@@ -148,6 +150,10 @@ class Syncer implements SyncUnit {
     this.#rowWarnings = new RowWarnings(this.#log, config);
     const endpoints = { source: endpointOf(config.from), target: endpointOf(config.to) };
     this.#definitions = new DefinitionGuard(world, this.#log, endpoints, this.#rowWarnings);
+    const checksFilters = config.syncer.compareRows !== false && config.expressionFilters.length > 0;
+    this.#filterGuard = checksFilters
+      ? new FilterGuard({ world, log: this.#log, source: endpoints.source, warnings: this.#rowWarnings })
+      : null;
   }
 
   /** The fence's epoch; 0 before the take-over. */
@@ -208,7 +214,9 @@ class Syncer implements SyncUnit {
   }
 
   status(): UnitStatus {
-    const sync = { ...this.#progress.status(), ...this.#definitions.status(this.#rowGuard === null ? [] : this.#rowGuard.waiting) };
+    const unsampled = this.#rowGuard === null ? [] : this.#rowGuard.waiting;
+    const waiting = unsampled && [...unsampled, ...(this.#filterGuard?.waiting ?? [])];
+    const sync = { ...this.#progress.status(), ...this.#definitions.status(waiting) };
     return { kind: "Sync", sync: this.#shards?.amend(sync, this.#applier?.applied ?? null) ?? sync };
   }
 
@@ -300,9 +308,12 @@ class Syncer implements SyncUnit {
       safeUntilSeconds: durationMs === null ? null : (await sourceSeconds(source, signal)) + durationMs / 1000,
     });
     const eventFilter = createEventFilter(config.filters, { caseSensitive });
+    const filterZone =
+      config.timezone !== "" || config.expressionFilters.length === 0 ? config.timezone : await defaultZone(target, signal);
     const expressionFilter = createExpressionFilter(config.expressionFilters, {
       caseSensitive,
-      timezone: config.timezone !== "" || config.expressionFilters.length === 0 ? config.timezone : await defaultZone(target, signal),
+      timezone: filterZone,
+      judged: this.#filterGuard?.judged,
       nowMs: () => this.#world.clock.nowMs(),
       isMariadb: flavor === "mariadb",
     });
@@ -449,6 +460,7 @@ class Syncer implements SyncUnit {
       (s: AbortSignal) => this.#definitions.watch(replication, s),
       (s: AbortSignal) => logWatch.watch(s),
       async (s: AbortSignal) => await rowGuard?.watch(s),
+      async (s: AbortSignal) => await this.#filterGuard?.watch(filterZone, s),
     ];
     const parts = { log, order, target, reader, applier, statements, tables, targets, shards, altered, warnings };
     const wasStopped = await followStream({ ...parts, clock: world.clock, sourceEnd: master, progress: this.#progress }, guards, signal);

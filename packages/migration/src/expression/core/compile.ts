@@ -6,7 +6,11 @@ import type { LocalTime } from "./local-time.ts";
 import { ExpressionError, parseFilter } from "./parse.ts";
 import { type ColumnReader, columnReader, type Scalar, scalarsOf } from "./values.ts";
 
-export type Expression = (row: Row) => Scalar;
+export interface Expression {
+  (row: Row): Scalar;
+  /** Indexes of the columns that it reads. */
+  readonly columns: readonly number[];
+}
 
 const presence: ColumnReader = { type: bigintType, read: () => 1 };
 const incorrectLiteral = 1525;
@@ -26,10 +30,12 @@ export function compileExpression(
   const variant = (isPrecise: boolean) => reported(() => compileVariant(ast, table, { localTime, nowMs, isPrecise, isMariadb }));
   const declared = variant(false);
   let precise: Variant | undefined;
-  return (row) => reported(() => (declared.losesFractions(row) ? (precise ??= variant(true)) : declared).evaluate(row));
+  const evaluate = (row: Row) => reported(() => (declared.losesFractions(row) ? (precise ??= variant(true)) : declared).evaluate(row));
+  return Object.assign(evaluate, { columns: declared.columns });
 }
 
 interface Variant {
+  readonly columns: readonly number[];
   evaluate(row: Row): Scalar;
   /** The row has a fraction of a second in a column that is declared without one. */
   losesFractions(row: Row): boolean;
@@ -68,6 +74,7 @@ function compileVariant(
     warn: () => {},
   };
   return {
+    columns: [...new Set(inputs.map(({ index }) => index))],
     losesFractions: (row) => wholeSeconds.some(({ index }) => String(row[index]).includes(".")),
     evaluate(row) {
       const nowMicros = readsClock ? Math.floor(nowMs()) * 1000 : 0;

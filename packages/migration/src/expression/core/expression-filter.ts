@@ -7,15 +7,15 @@ import type { Row, TableDefinition } from "@skein/mysql";
 import type { ExpressionFilterRule } from "../../config/subtask-config.ts";
 import { dmErrors } from "../../errors.ts";
 import { compileExpression, type Expression } from "./compile.ts";
-import { type LocalTime, localTimeOf } from "./local-time.ts";
+import type { Condition, JudgedRows } from "./judged-rows.ts";
+import { localTimeOf } from "./local-time.ts";
 import { ExpressionError } from "./parse.ts";
-import { mayReadColumn } from "./rule-text.ts";
 import { truth } from "./values.ts";
 
 export interface RowFilter {
   readonly skipsInserts: boolean;
   readonly skipsUpdates: boolean;
-  /** Indexes of the generated columns that it may read. */
+  /** Indexes of the generated columns that it reads. */
   readonly computedColumns: readonly number[];
   /** `before` for update and delete, `after` for insert and update; values in the order of the table's columns. */
   keepRow(kind: "insert" | "update" | "delete", before: Row | null, after: Row | null): boolean;
@@ -28,14 +28,17 @@ export interface ExpressionFilter {
   forTable(table: TableDefinition): RowFilter | null;
 }
 
+export interface ExpressionFilterOptions {
+  readonly caseSensitive: boolean;
+  readonly timezone: string;
+  readonly nowMs: () => number;
+  readonly isMariadb?: boolean;
+  readonly judged?: JudgedRows | undefined;
+}
+
 /** Throws 20041 for what is wrong in an expression whatever the table is. */
-export function createExpressionFilter(
-  rules: readonly ExpressionFilterRule[],
-  options: { readonly caseSensitive: boolean; readonly timezone: string; readonly nowMs: () => number; readonly isMariadb?: boolean },
-): ExpressionFilter {
-  const localTime = localTimeOf(options.timezone);
-  const { nowMs, isMariadb = false } = options;
-  for (const rule of rules) compileRule(rule, null, localTime, nowMs, isMariadb);
+export function createExpressionFilter(rules: readonly ExpressionFilterRule[], options: ExpressionFilterOptions): ExpressionFilter {
+  for (const rule of rules) compileRule(rule, null, options);
   const fold = (name: string) => (options.caseSensitive ? name : name.toLowerCase());
   const byTable = new WeakMap<TableDefinition, RowFilter>();
   const rulesFor = (schema: string, table: string) =>
@@ -48,13 +51,12 @@ export function createExpressionFilter(
       if (known !== undefined) return known;
       const own = rulesFor(table.schema, table.name);
       if (own.length === 0) return null;
-      const compiled = own.map((rule) => compileRule(rule, table, localTime, nowMs, isMariadb));
+      const compiled = own.map((rule) => compileRule(rule, table, options));
+      const read = compiled.flatMap((rule) => Object.values(rule)).flatMap((expression) => expression?.columns ?? []);
       const filter: RowFilter = {
         skipsInserts: compiled.some(({ insert }) => insert !== null),
         skipsUpdates: compiled.some(({ updateOld, updateNew }) => updateOld !== null || updateNew !== null),
-        computedColumns: table.columns.flatMap(({ name, generated }, at) =>
-          generated !== undefined && own.some((rule) => mayReadColumn(rule, name)) ? at : [],
-        ),
+        computedColumns: read.filter((at) => table.columns[at]?.generated !== undefined),
         keepRow: (kind, before, after) => !compiled.some((rule) => isDropped(rule, kind, before ?? [], after ?? [])),
       };
       byTable.set(table, filter);
@@ -63,24 +65,15 @@ export function createExpressionFilter(
   };
 }
 
-interface CompiledRule {
-  readonly insert: Expression | null;
-  readonly updateOld: Expression | null;
-  readonly updateNew: Expression | null;
-  readonly delete: Expression | null;
-}
+type CompiledRule = Readonly<Record<"insert" | "updateOld" | "updateNew" | "delete", Expression | null>>;
 
-function compileRule(
-  rule: ExpressionFilterRule,
-  table: TableDefinition | null,
-  localTime: LocalTime,
-  nowMs: () => number,
-  isMariadb: boolean,
-): CompiledRule {
+function compileRule(rule: ExpressionFilterRule, table: TableDefinition | null, options: ExpressionFilterOptions): CompiledRule {
+  const { timezone, nowMs, isMariadb, judged } = options;
   const compile = (text: string): Expression | null => {
     if (text === "") return null;
     try {
-      return reporting(rule.name, compileExpression(text, table, localTime, nowMs, isMariadb));
+      const expression = compileExpression(text, table, localTimeOf(timezone), nowMs, isMariadb);
+      return table === null ? expression : reporting({ rule: rule.name, text, table, columns: expression.columns }, expression, judged);
     } catch (error) {
       if (error instanceof ExpressionError) throw dmErrors.expressionGrammar([rule.name, text, error.message]);
       throw error;
@@ -94,14 +87,16 @@ function compileRule(
   };
 }
 
-function reporting(name: string, expression: Expression): Expression {
-  return (row) => {
+function reporting(condition: Condition, expression: Expression, judged: JudgedRows | undefined): Expression {
+  const evaluate = (row: Row) => {
     try {
+      judged?.note(condition, row);
       return expression(row);
     } catch (error) {
-      throw error instanceof ExpressionError ? dmErrors.expressionFailed([name, error.message]) : error;
+      throw error instanceof ExpressionError ? dmErrors.expressionFailed([condition.rule, error.message]) : error;
     }
   };
+  return Object.assign(evaluate, { columns: expression.columns });
 }
 
 function isDropped(rule: CompiledRule, kind: "insert" | "update" | "delete", before: Row, after: Row): boolean {
