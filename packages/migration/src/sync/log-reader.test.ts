@@ -1,3 +1,4 @@
+import { queryObjects } from "node:v8";
 import { silentLogger } from "@skein/base";
 import type { BinlogEvent } from "@skein/mysql";
 import { expect, test } from "vitest";
@@ -28,4 +29,27 @@ test("a backlog that is always at hand is read in turns of 256 KiB", async () =>
   } as unknown as LogReaderOptions);
   await reader.follow(new AbortController().signal);
   expect(eventsAtTurns).toEqual([256, 512, 768]);
+});
+
+test("events are not kept in memory while a batch is in flight", async () => {
+  const start = { file: "bin.000001", offset: 4, gtidSet: null };
+  class Commit {
+    readonly kind = "xid";
+    readonly sizeBytes = 1;
+    readonly end = start;
+  }
+  let keptCount = Number.NaN;
+  const nothing = async () => {};
+  const reader = new LogReader({
+    async *open() {
+      for (let count = 0; count < 100; count++) yield [new Commit()];
+      keptCount = queryObjects(Commit, { format: "count" });
+    },
+    clock: { timer: () => ({ cancel: () => {} }) },
+    start,
+    applier: { isIdle: false, settled: new Promise(() => {}), advance: () => {}, drain: nothing, flush: nothing },
+    progress: { notePending: () => {} },
+  } as unknown as LogReaderOptions);
+  await reader.follow(new AbortController().signal);
+  expect(keptCount).toBeLessThan(5);
 });

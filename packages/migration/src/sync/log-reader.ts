@@ -155,7 +155,8 @@ export class LogReader {
     const called = Promise.withResolvers<null>();
     this.#wakeUp = () => called.resolve(null);
     if (this.#isStopAsked && this.#transaction === null) return null;
-    const waits: Promise<T | null>[] = [next, called.promise];
+    // The batch in flight keeps the race and its result alive, so that result must not be the events.
+    const waits: Promise<true | null>[] = [next.then(() => true), called.promise];
     // The checkpoint and the lag must be updated even if no further event arrives.
     if (!applier.isIdle) waits.push(applier.settled.then(() => null));
     const endDelay = () => {
@@ -164,7 +165,7 @@ export class LogReader {
     };
     const timer = this.#delay.isOn ? this.#options.clock.timer(delayMsMax, endDelay) : null;
     try {
-      return await Promise.race(waits);
+      return (await Promise.race(waits)) && (await next);
     } finally {
       timer?.cancel();
       this.#wakeUp = null;
@@ -484,12 +485,7 @@ function isIgnored({ schema, table, rows }: TableState, action: RowsEvent["actio
 
 /** The event is a view into a much larger socket buffer, which it must not keep alive. */
 function ownBytes(event: RowsEvent): RowsEvent {
-  return {
-    ...event,
-    rowBytes: Buffer.from(event.rowBytes),
-    beforeColumns: event.beforeColumns === null ? null : Uint8Array.from(event.beforeColumns),
-    afterColumns: event.afterColumns === null ? null : Uint8Array.from(event.afterColumns),
-  };
+  return { ...event, rowBytes: Buffer.from(event.rowBytes) };
 }
 
 /** Rows as the decoder gives them (an update's before and after by turns), without those that the expressions drop. */

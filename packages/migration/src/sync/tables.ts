@@ -102,6 +102,8 @@ export class Tables {
   readonly #unsaved = new Map<string, TableDefinition>();
   /** The keys of the tables that rows were read for, each with the last `markWritten` before that. */
   readonly #written = new Map<string, number>();
+  /** A key that is joined anew has to be hashed anew. */
+  readonly #keys = new WeakMap<TableMap, string>();
   #mark = 0;
 
   constructor(options: TablesOptions) {
@@ -111,7 +113,11 @@ export class Tables {
 
   /** The cached resolution, if the table map is unchanged and the full copy does not include this change. */
   cached(map: TableMap, at: EventPlace): TableState | undefined {
-    const key = keyOf(map.schema, map.table);
+    let key = this.#keys.get(map);
+    if (key === undefined) {
+      key = keyOf(map.schema, map.table);
+      this.#keys.set(map, key);
+    }
     const state = this.#states.get(key);
     if (state === undefined || (state.map !== map && state.map.fingerprint !== map.fingerprint)) return undefined;
     if (state.copiedUntil !== null && this.#options.order.isCovered(at, state.copiedUntil)) return undefined;

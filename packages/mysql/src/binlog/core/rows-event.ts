@@ -35,6 +35,26 @@ export function endsStatement(body: Buffer, { tableIdBytes }: LogFormat): boolea
   return ((body[tableIdBytes] ?? 0) & 1) !== 0;
 }
 
+/** A table's events nearly always have the same columns, and a typed array costs as much as a short row. */
+const lastBitmaps = new WeakMap<TableMap, Uint8Array>();
+
+function readBitmap(reader: ByteReader, table: TableMap): Uint8Array {
+  const length = (table.columns.length + 7) >> 3;
+  const last = lastBitmaps.get(table);
+  if (last !== undefined && isNext(reader, last)) {
+    reader.skip(length);
+    return last;
+  }
+  const bits = reader.copy(length);
+  lastBitmaps.set(table, bits);
+  return bits;
+}
+
+function isNext({ input, offset }: ByteReader, bytes: Uint8Array): boolean {
+  for (let at = 0; at < bytes.length; at++) if (bytes[at] !== input[offset + at]) return false;
+  return true;
+}
+
 /** Null for an event that only ends a statement. */
 export function parseRows(
   body: Buffer,
@@ -61,9 +81,8 @@ export function parseRows(
   if (count !== table.columns.length) {
     throw new MalformedBinlogError(`rows of ${count} columns for ${table.schema}.${table.table}, which has ${table.columns.length}`);
   }
-  const bitBytes = (count + 7) >> 3;
-  const first = reader.copy(bitBytes);
-  const second = action === "update" ? reader.copy(bitBytes) : null;
+  const first = readBitmap(reader, table);
+  const second = action === "update" ? readBitmap(reader, table) : null;
   const rest = body.subarray(reader.offset);
   const rowBytes = type >= eventType.writeRowsCompressedV1 ? tools.expand(rest) : rest;
   const isAmbiguous = second !== null && format.flavor === "mariadb" && lacksColumns(first, second, count);
