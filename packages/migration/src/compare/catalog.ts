@@ -115,7 +115,7 @@ async function readTable(servers: Servers, { server, schema, name }: TablePlace,
     const shown = tableText(await connection.query(`SHOW CREATE TABLE ${bytesOf(quoteTable(schema, name))}`, signal));
     if (shown === null) return null;
     const definition = parseCreateTable(shownTable(shown), { flavor: connection.flavor, schema });
-    return { server, definition, extracted: [], hasJsonTypes: hasJsonTable(connection) };
+    return { server, serverVersion: connection.serverVersion, definition, extracted: [], hasJsonTypes: hasJsonTable(connection) };
   } catch (error) {
     if (isStructureChange(error)) return null;
     throw error;

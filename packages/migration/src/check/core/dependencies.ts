@@ -1,5 +1,5 @@
 /** What the value of an expression depends on: columns, the session's settings, and the kind of server. */
-import { type ColumnDefinition, findColumn, quoteIdentifier, readsBytes, type TableDefinition } from "@skein/mysql";
+import { type ColumnDefinition, findColumn, isRowEnd, isRowStart, quoteIdentifier, readsBytes, type TableDefinition } from "@skein/mysql";
 import { type Computed, conversionsOf } from "./conversions.ts";
 
 export function computed(expression: string, type?: Computed["type"]): Computed {
@@ -99,6 +99,20 @@ export function inputsOf(column: Computed, columns: readonly ColumnDefinition[])
   const inputs = new Set(readBy(column));
   for (const input of inputs) for (const other of readBy(input)) inputs.add(other);
   return [...inputs];
+}
+
+/** As MariaDB prints them. It allows them in virtual columns without an index. */
+const volatileCall =
+  /@|\bunix_timestamp\(\)|\b(?:cur(?:date|time|rent_\w+)|utc_\w+|sysdate|rand(?:om_bytes)?|uuid(?:_v\d|_short)?|sys_guid|(?:session_)?user|database|version|connection_id|encrypt)\(/i;
+
+/** Whether it may have another value each time that it is read, or on each server. */
+export function isVolatile(column: ColumnDefinition, columns: readonly ColumnDefinition[]): boolean {
+  return [column, ...inputsOf(column, columns)].some(
+    (input) =>
+      isRowStart(input) ||
+      isRowEnd(input) ||
+      volatileCall.test(input.generated?.expression.replaceAll(/`[^`]*`|'(?:[^'\\]|\\.)*'/g, "") ?? ""),
+  );
 }
 
 export function settingsOf(column: Computed, columns: readonly ColumnDefinition[]): string[] {

@@ -1,4 +1,5 @@
 /** The plan for comparing one target table with the source tables that are routed to it. */
+
 import {
   type ByteString,
   type ColumnDefinition,
@@ -11,12 +12,14 @@ import {
   type TableDefinition,
   typeFacts,
 } from "@skein/mysql";
+import { isVolatile } from "../../check/core/dependencies.ts";
 import { bytesOf, nameLiteral, textLiteral } from "../../target/core/meta-tables.ts";
 import { type ColumnForm, columnForm } from "./compared-column.ts";
 
 export interface TableFacts {
   /** Its index among the comparison's servers. */
   readonly server: number;
+  readonly serverVersion: string;
   readonly definition: TableDefinition;
   /** Values that a route adds to each row. */
   readonly extracted: readonly { readonly column: string; readonly value: string }[];
@@ -63,7 +66,7 @@ export interface ComparedTable {
 
 /** Returns the reason as text if the tables cannot be equal. With `keysOnly`, only a unique key is compared, if there is one. */
 export function planComparison(sources: readonly TableFacts[], target: TableFacts, keysOnly: boolean): ComparedTable | string {
-  const names = [...new Set(sources.flatMap((source) => comparedNames(source, target.definition)))];
+  const names = [...new Set(sources.flatMap((source) => comparedNames(source, target)))];
   for (const table of [...sources, target]) {
     const missing = names.find((name) => findColumn(table.definition.columns, name) === undefined && constantOf(table, name) === undefined);
     if (missing !== undefined)
@@ -92,17 +95,21 @@ export function bySourceKey(table: ComparedTable): ComparedTable | null {
 
 export const nameOf = ({ schema, name }: { readonly schema: string; readonly name: string }): string => quoteTable(schema, name);
 
-function comparedNames({ definition, extracted }: TableFacts, target: TableDefinition): string[] {
-  const own = definition.columns.filter((column) => holdsData(column, findColumn(target.columns, column.name)));
-  return [...own.map(({ name }) => name), ...extracted.map(({ column }) => column)].map((name) => name.toLowerCase());
+function comparedNames(source: TableFacts, target: TableFacts): string[] {
+  const own = source.definition.columns.filter((column) => isWritten(column) || mayBeComputedOtherwise(column, source, target));
+  return [...own.map(({ name }) => name), ...source.extracted.map(({ column }) => column)].map((name) => name.toLowerCase());
 }
 
-/** Each server keeps its own row history, and a virtual column with the same expression follows from the others. */
-function holdsData(column: ColumnDefinition, there: ColumnDefinition | undefined): boolean {
-  if (isRowStart(column) || isRowEnd(column)) return false;
-  if (column.generated === undefined) return true;
-  if (there === undefined) return false;
-  return column.generated.stored || there.generated?.stored !== false || there.generated.expression !== column.generated.expression;
+/** Each server keeps its own row history. */
+const isWritten = (column: ColumnDefinition) => column.generated === undefined && !isRowStart(column) && !isRowEnd(column);
+
+/** A virtual column follows from the others only if the same version computes it by the same expression. */
+function mayBeComputedOtherwise(column: ColumnDefinition, source: TableFacts, target: TableFacts): boolean {
+  const { generated } = column;
+  const there = findColumn(target.definition.columns, column.name);
+  if (generated === undefined || there === undefined) return false;
+  if (generated.stored || there.generated?.stored !== false || there.generated.expression !== generated.expression) return true;
+  return source.serverVersion !== target.serverVersion && !isVolatile(column, source.definition.columns);
 }
 
 function planColumns(sourceFacts: readonly TableFacts[], targetFacts: TableFacts, names: readonly string[]): ComparedTable {
@@ -135,7 +142,7 @@ function planColumns(sourceFacts: readonly TableFacts[], targetFacts: TableFacts
     order: (unique ?? []).slice(0, unsorted < 0 ? undefined : unsorted),
     hasShortRanges: unique !== null && (unsorted < 0 || sources[0]?.columns[unique[unsorted] ?? 0]?.constant != null),
     targetOnly: target.definition.columns
-      .filter((column) => holdsData(column, undefined) && !names.includes(column.name.toLowerCase()))
+      .filter((column) => isWritten(column) && !names.includes(column.name.toLowerCase()))
       .map(({ name }) => name),
   };
 }
