@@ -8,7 +8,7 @@ import { commentVersion, hasJsonTable, nameFolding, readServerDefaults } from ".
 import { crossShardCascades } from "../target/core/definition-differences.ts";
 import { createFilterRisks } from "./core/filter-risks.ts";
 import { foreignCheckpoints } from "./core/foreign-checkpoints.ts";
-import { versionRisks } from "./core/generated-risks.ts";
+import { unloggedRisks, versionRisks } from "./core/generated-risks.ts";
 import { type DeleteLink, deleteLinks, keyOrderRisks, memberCascadeRisks, missedCascadeRisks } from "./core/missed-cascades.ts";
 import type { CheckProblem } from "./core/report.ts";
 import { routeRisks } from "./core/route-risks.ts";
@@ -102,6 +102,7 @@ export async function structureProblems(
         ...(connection.flavor === "mysql" || (target.flavor === "mysql" && !target.isTiDB) ? partitionRisks(own.definition, there) : []),
         ...(await unknownZoneRisks(target, there ?? own.definition, signal)),
         ...versionRisks(own.definition, there, connection, target),
+        ...(replicates ? unloggedRisks(own.definition, there, connection) : []),
         ...(losesJsonTypes ? jsonRisks(own.definition, there) : []),
         ...(replicates && !hasCascades ? cascadeRisks(own.definition, isMigrated) : []),
         ...(hasOwnCascades ? keyOrderRisks(own.definition, cascadesDiffer) : []),

@@ -170,6 +170,11 @@ export const commonErrors = {
     (table: string, zone: string) => `${table} uses CONVERT_TZ(), which gives NULL in the target for time zones such as ${zone}`,
     "Please load the target's time zone tables with `mysql_tzinfo_to_sql`. If stored or indexed values were already computed there, copy the table again.",
   ),
+  unloggedColumn: check(
+    26142,
+    (column: string) => `${column} is plain in the target, but the source may not log its generated values, so an update can stop the task`,
+    "Please make the column generated in the target too, or leave it out there until you switch over.",
+  ),
   filterGap: check(
     26131,
     (table: string, gap: string) => `the filters may leave ${table} with other rows in the target than you intend: ${gap}`,

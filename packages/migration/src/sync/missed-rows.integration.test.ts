@@ -140,3 +140,16 @@ test("a row filter does not take a virtual column that the binlog lacks for NULL
   await keeping("id * 2 = 4");
   expect(await mariadb.sql("SELECT id FROM d.t")).toEqual([{ id: "2" }]);
 });
+
+test("a plain column whose generated value the binlog lacks stops the task until the target computes it", async () => {
+  await using source = await startMariadb(world, { release: "mariadb-11" });
+  const config = await prepare(source, mariadb, {
+    prepared: "CREATE TABLE t (id INT PRIMARY KEY, n INT, g INT)",
+    copied: "CREATE TABLE t (id INT PRIMARY KEY, n INT, g INT AS (n * 2) STORED); INSERT t (id, n) VALUES (1, 1)",
+    logged: "UPDATE t SET n = 2",
+  });
+  await expect(warningsOf(config)).rejects.toThrow(/36107.*column g.*make it generated in the target/);
+  await mariadb.sql("ALTER TABLE d.t MODIFY g INT AS (n * 2) STORED");
+  expect((await warningsOf(config)).filter(({ code }) => code > 36000)).toEqual([]);
+  expect(await mariadb.sql("SELECT g FROM d.t")).toEqual([{ g: "4" }]);
+});

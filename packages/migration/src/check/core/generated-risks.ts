@@ -1,6 +1,6 @@
 /** Generated columns that the target may compute differently. */
 import type { CodedError } from "@skein/base";
-import { type ColumnDefinition, type Connection, quoteIdentifier, quoteTable, type TableDefinition } from "@skein/mysql";
+import { type ColumnDefinition, type Connection, findColumn, quoteIdentifier, quoteTable, type TableDefinition } from "@skein/mysql";
 import { dmErrors } from "../../errors.ts";
 import { conversionsOf } from "./conversions.ts";
 import { comparesPadded, dateLiteral, dependsOnCharset, dependsOnZone, isPortable, mentions, settingsOf } from "./dependencies.ts";
@@ -52,6 +52,18 @@ export function versionRisks(
     )
     .map(({ name }) => dmErrors.familyDependentColumn([`${quoteTable(source.schema, source.name)}.${quoteIdentifier(name)}`]))
     .concat(dividing);
+}
+
+/** MariaDB 11 omits generated columns from the FULL images of updates. */
+export function unloggedRisks(
+  source: TableDefinition,
+  existing: TableDefinition | null,
+  from: Pick<Connection, "flavor" | "serverVersion">,
+): CodedError[] {
+  if (from.flavor !== "mariadb" || Number.parseInt(from.serverVersion, 10) < 11) return [];
+  return (existing?.columns ?? [])
+    .filter(({ name, generated }) => generated === undefined && findColumn(source.columns, name)?.generated !== undefined)
+    .map(({ name }) => dmErrors.unloggedColumn([`${quoteTable(source.schema, source.name)}.${quoteIdentifier(name)}`]));
 }
 
 /** Skein's SQL server gives all branches their common type, which shows once a number or a date is stored as text. */

@@ -1,6 +1,6 @@
 import { mapCollation, parseCreateTable } from "@skein/mysql";
 import { expect, test } from "vitest";
-import { versionRisks } from "./generated-risks.ts";
+import { unloggedRisks, versionRisks } from "./generated-risks.ts";
 import { jsonRisks, partitionRisks, valueRisks } from "./value-risks.ts";
 
 function codes(columns: string, isTiDB = false, isOtherFamily = false): number[] {
@@ -177,4 +177,12 @@ test.each([
     });
   expect(mapCollation(`utf8mb4_${own}`, own.includes("0900") ? "mariadb" : "mysql").name).toBe(`utf8mb4_${other}`);
   expect(valueRisks(table(own), table(other), false, true).map(({ code }) => code)).toEqual(isRisk ? [26130] : []);
+});
+
+test("a plain column in the target cannot follow a generated one of MariaDB 11", () => {
+  const table = (column: string) => parseCreateTable(`CREATE TABLE t (n INT, ${column})`, { flavor: "mariadb", schema: "d" });
+  const codes = (there: string, serverVersion: string) =>
+    unloggedRisks(table("g INT AS (n * 2) STORED"), table(there), { flavor: "mariadb", serverVersion }).map(({ code }) => code);
+  expect(codes("G INT", "11.8.6-MariaDB")).toEqual([26142]);
+  expect([...codes("g INT", "10.11.19-MariaDB"), ...codes("g INT AS (n + n)", "11.8.6-MariaDB")]).toEqual([]);
 });

@@ -139,7 +139,11 @@ function patches(plan: TablePlan, before: Row, after: PartialRow): PartialChange
   const { jsonEdits } = after;
   const isChanged = (index: number) => jsonEdits?.has(index) === true || !Object.is(before[index], after[index]);
   const stale = plan.computedColumns.find((index) => after[index] === undefined && mayDependOn(plan, index, isChanged));
-  if (stale !== undefined) throw lacking(plan, `the target cannot work out column ${plan.sourceColumns[stale]?.name}`);
+  if (stale !== undefined)
+    throw lacking(plan, `the target cannot work out column ${plan.sourceColumns[stale]?.name}`).with({
+      workaround:
+        "MariaDB has not logged this generated column. Please make it generated in the target too, or drop it there, then `resume-task`.",
+    });
   const changed = plan.columns.flatMap(({ sourceIndex }, part) => (isChanged(sourceIndex) ? [part] : []));
   if (changed.length === 0) return [];
   const movesKey = plan.key === null || plan.keys.some((parts) => parts === null || parts.some((part) => changed.includes(part)));
