@@ -1,8 +1,8 @@
 /** Row filters whose result is compared with the source's own. */
 import { type DatabaseServer, startMariadb, startMysql } from "@skein/servers";
 import { afterAll, beforeAll, describe, expect, test } from "vitest";
-import { prepare, warningsOf } from "./testing/history.ts";
-import { world } from "./testing/running-unit.ts";
+import { comparingRows, prepare, warningsOf } from "./testing/history.ts";
+import { start, synced, world } from "./testing/running-unit.ts";
 
 /** A type, its values, and conditions on which the worker and the sources agree. */
 const columns: readonly (readonly [string, string, ...string[]])[] = [
@@ -20,6 +20,10 @@ const columns: readonly (readonly [string, string, ...string[]])[] = [
   ["ENUM('b','é','') CHARSET latin1", "1|2|3", "x = 2", "x = 'É'"],
   ["SET('r','w')", "'r,w'|''", "x & 2", "FIND_IN_SET('W', x)"],
   ["VARCHAR(9) COLLATE utf8mb4_bin", "'a''\\\\'|'A'|'😀'", "x = 'a'", "x COLLATE utf8mb4_general_ci = 'a'"],
+  ["VARCHAR(9) COLLATE utf8mb4_unicode_ci", "'A'|'a'", "x = BINARY 'a'", "BINARY x <> LOWER(x)", "x = 'a' COLLATE utf8mb4_bin"],
+  ["VARCHAR(9) COLLATE utf8mb4_bin", "'aalborg'|'Aalborg'", "x = town"],
+  ["VARCHAR(9) CHARSET latin1", "'aalborg'|'é'", "x = town"],
+  ["VARBINARY(9)", "'aalborg'|'Aalborg'", "x = town"],
   ["TEXT CHARSET utf16", "'é'|'b'", "x = 'B'"],
   ["BINARY(4)", "x'ff'|'a'", "x = x'ff000000'"],
   ["JSON", `'{"a": 1}'|'{"a": "x"}'`, "JSON_EXTRACT(x, '$.a') = 1"],
@@ -28,18 +32,20 @@ const columns: readonly (readonly [string, string, ...string[]])[] = [
 const cases = columns.flatMap(([type, values, ...conditions]) => conditions.map((condition) => ({ type, values, condition })));
 
 describe.each([
-  ["MariaDB", startMariadb],
-  ["MySQL", startMysql],
-] as const)("from %s", (_name, start) => {
+  ["mariadb", startMariadb],
+  ["mariadb-11", startMariadb],
+  ["mysql-8", startMysql],
+  ["mysql-9", startMysql],
+] as const)("from %s", (release, startServer) => {
   let source: DatabaseServer;
   let target: DatabaseServer;
   beforeAll(async () => {
-    [source, target] = await Promise.all([start(world), start(world)]);
+    [source, target] = await Promise.all([startServer(world, { release }), startServer(world, { release })]);
   });
   afterAll(() => Promise.all([source, target].map((server) => server[Symbol.asyncDispose]())));
 
   /** The rows are gone from the source by the time the filters see them. In Danish, `town` equals 'Ålborg'. */
-  async function disagreements(filters: typeof cases): Promise<string[]> {
+  async function disagreements(filters: typeof cases, { pauses = false } = {}): Promise<string[]> {
     const town = "town VARCHAR(9) COLLATE utf8mb4_danish_ci DEFAULT 'Aalborg'";
     const tables = filters.map(
       ({ type, values }, at) =>
@@ -56,7 +62,13 @@ describe.each([
       table: `t${at}`,
       deleteValueExpr: condition,
     }));
-    const warnings = await warningsOf({ ...config, expressionFilters, timezone: "Europe/Berlin" });
+    const task = comparingRows({ ...config, expressionFilters, timezone: "Europe/Berlin" });
+    if (pauses) {
+      const running = start(task);
+      await synced(running, task);
+      await running.unit.stop(30_000);
+    }
+    const warnings = await warningsOf(task);
     return warnings.filter(({ code }) => code === 36190).map(({ detail }) => detail);
   }
 
@@ -68,6 +80,10 @@ describe.each([
     const disputed = cases.map((each) => ({ ...each, condition: `((${each.condition}) IS TRUE) XOR town = 'Ålborg'` }));
     const reported = (await disagreements(disputed)).join();
     expect(cases.filter((_, at) => !reported.includes(`f${at} `))).toEqual([]);
+  });
+
+  test("the rows just before a pause are checked too", async () => {
+    expect(await disagreements([{ type: "INT", values: "1", condition: "town = 'Ålborg'" }], { pauses: true })).toHaveLength(1);
   });
 
   test("a disagreement is reported with its values, after a filter that the source refuses", async () => {

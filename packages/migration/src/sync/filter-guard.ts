@@ -3,7 +3,7 @@
  * in collations, functions and conversions, so the source is asked for its own verdict on rows that the filters have judged.
  */
 import { type Logger, timeLimit, type World } from "@skein/base";
-import { createPool, type MysqlEndpoint, type Pool, quoteTable } from "@skein/mysql";
+import { createPool, type MysqlEndpoint, type Pool, quoteTable, type Row } from "@skein/mysql";
 import { dmErrors, isServerFault } from "../errors.ts";
 import { type Disagreement, planCrossCheck } from "../expression/core/cross-check.ts";
 import { type Condition, JudgedRows } from "../expression/core/judged-rows.ts";
@@ -22,6 +22,7 @@ export interface FilterGuardOptions {
 
 const rhythm = { pauseMsMin: 500, pauseFactor: 20 };
 const answerMsMax = 30_000;
+const finishMsMax = 2000;
 
 export class FilterGuard {
   readonly judged = new JudgedRows();
@@ -29,7 +30,6 @@ export class FilterGuard {
   /** An operator who has cleared a warning is not told the same again. */
   readonly #reported = new Set<string>();
   readonly #checked = new WeakSet<Condition>();
-  #asked: readonly Condition[] = [];
 
   constructor(options: FilterGuardOptions) {
     this.#options = options;
@@ -37,24 +37,42 @@ export class FilterGuard {
 
   /** Tables with a condition that has not been checked once. */
   get waiting(): PlaceName[] {
-    return [...this.#asked, ...this.judged.conditions].filter((condition) => !this.#checked.has(condition)).map(({ table }) => table);
+    return this.judged.conditions.filter((condition) => !this.#checked.has(condition)).map(({ table }) => table);
   }
 
   /** `timezone` is that of the filters. */
   async watch(timezone: string, signal: AbortSignal): Promise<never> {
-    const { world, log, source } = this.#options;
+    const { world, log } = this.#options;
+    return await this.#withPool((pool) =>
+      lookRegularly({ clock: world.clock, log }, rhythm, () => this.#look(pool, timezone, signal), signal),
+    );
+  }
+
+  /** Checks the last rows when replication pauses or ends. */
+  async finish(timezone: string, signal: AbortSignal): Promise<void> {
+    using limit = timeLimit(this.#options.world.clock, finishMsMax, [signal]);
+    try {
+      await this.#withPool((pool) => this.#look(pool, timezone, limit.signal));
+    } catch (error) {
+      if (!limit.isOver) throw error;
+    }
+  }
+
+  async #withPool<T>(work: (pool: Pool) => Promise<T>): Promise<T> {
+    const { world, source } = this.#options;
     const pool = createPool(world, source, { mode: "text", connectionsMax: 1, session: { sql_mode: lenientMode } });
     try {
-      return await lookRegularly({ clock: world.clock, log }, rhythm, () => this.#look(pool, timezone, signal), signal);
+      return await work(pool);
     } finally {
       await pool.closeAll();
     }
   }
 
   async #look(pool: Pool, timezone: string, signal: AbortSignal): Promise<void> {
-    this.#asked = this.judged.conditions;
-    for (const condition of this.#asked) {
-      const found = await this.#ask(pool, condition, timezone, signal);
+    for (const condition of this.judged.conditions) {
+      const rows = this.judged.rowsOf(condition);
+      const found = await this.#ask(pool, condition, rows, timezone, signal);
+      this.judged.forget(condition, rows.length);
       this.#checked.add(condition);
       const table = quoteTable(condition.table.schema, condition.table.name);
       const key = `${table} filter ${condition.rule}`;
@@ -62,12 +80,10 @@ export class FilterGuard {
       this.#reported.add(key);
       this.#options.warnings.raise(key, () => dmErrors.filterDisagrees([condition.rule, table, found.values, found.isTrueInSource]));
     }
-    this.#asked = [];
   }
 
-  async #ask(pool: Pool, condition: Condition, timezone: string, outer: AbortSignal): Promise<Disagreement | null> {
+  async #ask(pool: Pool, condition: Condition, rows: readonly Row[], timezone: string, outer: AbortSignal): Promise<Disagreement | null> {
     const { world, log } = this.#options;
-    const rows = this.judged.take(condition);
     using limit = timeLimit(world.clock, answerMsMax, [outer]);
     try {
       using lease = await pool.acquire(limit.signal);

@@ -464,6 +464,7 @@ class Syncer implements SyncUnit {
     ];
     const parts = { log, order, target, reader, applier, statements, tables, targets, shards, altered, warnings };
     const wasStopped = await followStream({ ...parts, clock: world.clock, sourceEnd: master, progress: this.#progress }, guards, signal);
+    await this.#filterGuard?.finish(filterZone, signal).then(() => warnings.saveNew(target, signal));
     if (hasMoved) this.#source.close();
     else if (config.until !== undefined) await shards?.untilReleased(() => this.#isStopAsked, signal);
     return !this.#isStopAsked && ((await shards?.goBack(store, signal)) === true || wasStopped || hasMoved);

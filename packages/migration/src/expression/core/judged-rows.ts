@@ -33,7 +33,7 @@ export class JudgedRows {
     if (known === undefined ? this.#samples.size >= conditionsMax : known.rows.size >= rowsMax) return;
     const sample = known ?? { rows: new Map<string, Row>(), bytes: 0 };
     const values = condition.columns.map((at) => row[at] ?? null);
-    const bytes = values.reduce<number>((sum, value) => sum + (typeof value === "string" ? value.length : 8), 0);
+    const bytes = bytesIn(values);
     if (sample.bytes + bytes > bytesMax) return;
     const key = values.map((value) => (value === null ? "n" : `${String(value).length}:${value}`)).join();
     if (sample.rows.has(key)) return;
@@ -42,9 +42,16 @@ export class JudgedRows {
     this.#samples.set(condition, sample);
   }
 
-  take(condition: Condition): Row[] {
-    const rows = [...(this.#samples.get(condition)?.rows.values() ?? [])];
-    this.#samples.delete(condition);
-    return rows;
+  rowsOf(condition: Condition): Row[] {
+    return [...(this.#samples.get(condition)?.rows.values() ?? [])];
+  }
+
+  /** Drops the oldest rows. Others may have come while the source was asked. */
+  forget(condition: Condition, count: number): void {
+    const rows = new Map(this.#samples.get(condition)?.rows.entries().drop(count));
+    if (rows.size === 0) this.#samples.delete(condition);
+    else this.#samples.set(condition, { rows, bytes: bytesIn([...rows.values()].flat()) });
   }
 }
+
+const bytesIn = (values: Row) => values.reduce<number>((sum, value) => sum + (typeof value === "string" ? value.length : 8), 0);

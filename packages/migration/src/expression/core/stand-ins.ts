@@ -39,16 +39,16 @@ export function standInFor(type: ColumnType, localTime: LocalTime, isMariadb: bo
       if (name !== "timestamp") return cast(type, name === "date" ? name : `${name}(${decimals})`);
       return { ...cast({ name: "datetime", decimals }, `DATETIME(${decimals})`), convert: (value) => localTime(String(value)) };
     case "text":
-      return text(type, type.charset ?? "utf8mb4");
+      return text(type, type.charset ?? "utf8mb4", isMariadb);
     case "members": {
       const own = type.charset?.startsWith("utf8") === true ? type : { charset: "utf8mb4", collation: "utf8mb4_general_ci" };
       return {
-        ...text({ name: "text", charset: own.charset ?? null, collation: own.collation ?? null }, "utf8mb4"),
+        ...text({ name: "text", charset: own.charset ?? null, collation: own.collation ?? null }, "utf8mb4", isMariadb),
         convert: (value) => (typeof value === "string" ? value : bytesOf(memberText(type, BigInt(value)))),
       };
     }
     case "json":
-      return isMariadb ? text(type, "utf8mb4") : { ...cast(type, "JSON"), convert: (value) => withoutJsonMarks(String(value)) };
+      return isMariadb ? text(type, "utf8mb4", isMariadb) : { ...cast(type, "JSON"), convert: (value) => withoutJsonMarks(String(value)) };
     case "bytes":
     case "fixedBytes":
     case "geometry":
@@ -67,7 +67,12 @@ function cast(type: ColumnType, to: string, charset = "utf8mb4"): StandIn {
   };
 }
 
-function text(type: ColumnType, loggedCharset: string): StandIn {
-  const plain = cast(type, `CHAR CHARACTER SET ${type.charset ?? loggedCharset}`, loggedCharset);
-  return type.collation == null ? plain : { ...plain, sql: (value) => `${plain.sql(value)} COLLATE '${type.collation}'` };
+/** A bare COLLATE would outrank binary strings and clash with other collations, which a column's does not. */
+function text(type: ColumnType, loggedCharset: string, isMariadb: boolean): StandIn {
+  const to = `CHAR CHARACTER SET ${type.charset ?? loggedCharset}`;
+  const collate = type.collation == null ? "" : ` COLLATE '${type.collation}'`;
+  if (isMariadb) return cast(type, to + collate, loggedCharset);
+  // MySQL's CAST takes no collation, but that of a variable ranks like a column's.
+  const plain = cast(type, to, loggedCharset);
+  return { ...plain, sql: (value) => `(@skein_text := ${plain.sql(value)}${collate})` };
 }
