@@ -10,7 +10,7 @@ test("a value that the target's version computes differently is reported", async
   const copied = "CREATE TABLE t (id INT PRIMARY KEY, s VARCHAR(9) COLLATE utf8mb4_0900_ai_ci, place INT AS (LOCATE('e', s)))";
   const warnings = await warningsOf(await prepare(source, target, { copied, logged: "INSERT INTO t (id, s) VALUES (1, 'e'), (2, 'é')" }));
   expect(warnings.find(({ code }) => code === 36174)?.detail).toContain(
-    'id="2": different: place is "0" in the source and "1" in the target',
+    'id="2": different: place is "0" in the source and "1" in the target, which computes it, so a repair cannot set it',
   );
 });
 

@@ -117,7 +117,7 @@ export const commonErrors = {
   charsetDependentColumn: check(
     26108,
     (column: string) => `generated column ${column} may depend on the charset of the session that defined it, which only MySQL keeps`,
-    "To keep the source's values, please make it a plain column in the target before the table is copied.",
+    "To keep the source's values, please make it a plain column in the target before the table is copied. To replicate from MariaDB 11, adapt its expression there instead.",
   ),
   historyNotMigrated: check(
     26109,

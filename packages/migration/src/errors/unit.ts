@@ -44,7 +44,7 @@ export const unitErrors = {
   zoneDependentColumn: check(
     26101,
     (column: string) => `generated column ${column} may depend on the session's time zone, and the target computes it in UTC`,
-    "Unless all writers of the source use UTC, please make it a plain column in the target before the table is copied.",
+    "Unless all writers of the source use UTC, please make it a plain column in the target before the table is copied. To replicate from MariaDB 11, adapt its expression there instead.",
   ),
   unprintableMember: check(
     26102,
@@ -60,7 +60,7 @@ export const unitErrors = {
   settingDependentColumn: check(
     26104,
     (column: string, settings: string) => `generated column ${column} may depend on ${settings}, which the binlog does not record`,
-    "Unless all sessions of both servers use the same value, please make it a plain column in the target before the table is copied.",
+    "Unless all sessions of both servers use the same value, please make it a plain column in the target before the table is copied. To replicate from MariaDB 11, adapt its expression there instead.",
   ),
   jsonTypesLost: check(
     26105,
@@ -81,7 +81,7 @@ export const unitErrors = {
     26106,
     (column: string) =>
       `generated column ${column} uses a division, a conversion or a function whose result can differ in the target's kind or version of server`,
-    "To keep the source's values, please make it a plain column in the target before the table is copied.",
+    "To keep the source's values, please make it a plain column in the target before the table is copied. To replicate from MariaDB 11, adapt its expression there instead.",
   ),
 
   relayMasterSwitch: relayUnit(30034, () => "the relay can switch to another server only if GTID is enabled", "Please enable GTID."),
