@@ -43,29 +43,24 @@ export class FilterGuard {
   /** `timezone` is that of the filters. */
   async watch(timezone: string, signal: AbortSignal): Promise<never> {
     const { world, log } = this.#options;
-    return await this.#withPool((pool) =>
-      lookRegularly({ clock: world.clock, log }, rhythm, () => this.#look(pool, timezone, signal), signal),
-    );
+    await using pool = this.#createPool();
+    return await lookRegularly({ clock: world.clock, log }, rhythm, () => this.#look(pool, timezone, signal), signal);
   }
 
   /** Checks the last rows when replication pauses or ends. */
   async finish(timezone: string, signal: AbortSignal): Promise<void> {
     using limit = timeLimit(this.#options.world.clock, finishMsMax, [signal]);
     try {
-      await this.#withPool((pool) => this.#look(pool, timezone, limit.signal));
+      await using pool = this.#createPool();
+      await this.#look(pool, timezone, limit.signal);
     } catch (error) {
       if (!limit.isOver) throw error;
     }
   }
 
-  async #withPool<T>(work: (pool: Pool) => Promise<T>): Promise<T> {
+  #createPool(): Pool {
     const { world, source } = this.#options;
-    const pool = createPool(world, source, { mode: "text", connectionsMax: 1, session: { sql_mode: lenientMode } });
-    try {
-      return await work(pool);
-    } finally {
-      await pool.closeAll();
-    }
+    return createPool(world, source, { mode: "text", connectionsMax: 1, session: { sql_mode: lenientMode } });
   }
 
   async #look(pool: Pool, timezone: string, signal: AbortSignal): Promise<void> {

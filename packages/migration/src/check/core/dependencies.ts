@@ -6,6 +6,8 @@ export function computed(expression: string, type?: Computed["type"]): Computed 
   return { type, generated: { expression, stored: true } };
 }
 
+/** The names and strings in a printed expression. */
+export const quotedText = /`[^`]*`|'(?:[^'\\]|\\.)*'/g;
 export const dateLiteral = /'\d{4}-\d/;
 
 export function isPortable(column: Computed, columns: readonly ColumnDefinition[]): boolean {
@@ -39,8 +41,8 @@ export function dependsOnFamily(expression = ""): boolean {
  */
 export function dependsOnCharset({ generated }: Computed): boolean {
   const expression = generated?.expression ?? "";
-  const literals = (expression.match(/`[^`]*`|'(?:[^'\\]|\\.)*'/g) ?? []).filter((text) => text.startsWith("'"));
-  const code = expression.replaceAll(/`[^`]*`|'(?:[^'\\]|\\.)*'/g, (text) => text.charAt(0));
+  const literals = (expression.match(quotedText) ?? []).filter((text) => text.startsWith("'"));
+  const code = expression.replaceAll(quotedText, (text) => text.charAt(0));
   if (/\b(?:charset|collation|weight_string)\(|'\s*(?:[<=>]+|like)\s*(?:_\w+)?'/i.test(code)) return true;
   return readsBytes(code) && literals.some((text) => /[^\0-~]/.test(text));
 }
@@ -108,10 +110,7 @@ const volatileCall =
 /** Whether it may have another value each time that it is read, or on each server. */
 export function isVolatile(column: ColumnDefinition, columns: readonly ColumnDefinition[]): boolean {
   return [column, ...inputsOf(column, columns)].some(
-    (input) =>
-      isRowStart(input) ||
-      isRowEnd(input) ||
-      volatileCall.test(input.generated?.expression.replaceAll(/`[^`]*`|'(?:[^'\\]|\\.)*'/g, "") ?? ""),
+    (input) => isRowStart(input) || isRowEnd(input) || volatileCall.test(input.generated?.expression.replaceAll(quotedText, "") ?? ""),
   );
 }
 
@@ -123,7 +122,7 @@ export function settingsOf(column: Computed, columns: readonly ColumnDefinition[
     const { expression } = generated;
     // Of quoted text, only a date format with the name of a month or day matters.
     const formatsDates = /\b(?:date_format|from_unixtime)\(/i.test(expression);
-    code += ` ${expression.replaceAll(/`[^`]*`|'(?:[^'\\]|\\.)*'/g, (text) => (formatsDates && /%[MWab]/.test(text) ? "%name" : ""))}`;
+    code += ` ${expression.replaceAll(quotedText, (text) => (formatsDates && /%[MWab]/.test(text) ? "%name" : ""))}`;
   }
   const settings = Object.entries(settingUses)
     .filter(([, use]) => use.test(code.toLowerCase()))

@@ -3,7 +3,16 @@ import type { CodedError } from "@skein/base";
 import { type ColumnDefinition, type Connection, findColumn, quoteIdentifier, quoteTable, type TableDefinition } from "@skein/mysql";
 import { dmErrors } from "../../errors.ts";
 import { conversionsOf } from "./conversions.ts";
-import { comparesPadded, dateLiteral, dependsOnCharset, dependsOnZone, isPortable, mentions, settingsOf } from "./dependencies.ts";
+import {
+  comparesPadded,
+  dateLiteral,
+  dependsOnCharset,
+  dependsOnZone,
+  isPortable,
+  mentions,
+  quotedText,
+  settingsOf,
+} from "./dependencies.ts";
 
 /** `column` is the target's. */
 export function generatedRisks(
@@ -44,7 +53,7 @@ export function versionRisks(
   if (from.flavor !== to.flavor || to.isTiDB || own === other) return [];
   const { columns, checks } = existing ?? source;
   const dividing = checks
-    .filter(({ expression }) => from.flavor === "mysql" && expression.replaceAll(/`[^`]*`|'(?:[^'\\]|\\.)*'/g, "").includes("/"))
+    .filter(({ expression }) => from.flavor === "mysql" && expression.replaceAll(quotedText, "").includes("/"))
     .map(({ name }) => dmErrors.writesMayDiffer([quoteTable(source.schema, source.name), `check ${name} may accept other rows`]));
   return columns
     .filter((column) =>
@@ -83,7 +92,7 @@ function mapsCaseDifferently(
   isOtherFamily: boolean,
 ): boolean {
   const expression = generated?.expression ?? "";
-  if (!/\b(?:upper|lower|[ul]case)\s*\(/i.test(expression.replaceAll(/`[^`]*`|'(?:[^'\\]|\\.)*'/g, ""))) return false;
+  if (!/\b(?:upper|lower|[ul]case)\s*\(/i.test(expression.replaceAll(quotedText, ""))) return false;
   const rulesOf = (collation: string) => /0900|uca1400|520|turkish/.exec(collation)?.[0];
   return source.columns.some(({ name, type: { collation: own } }) => {
     if (typeof own !== "string" || /^(?:ascii|binary)/.test(own) || !mentions(expression, name)) return false;

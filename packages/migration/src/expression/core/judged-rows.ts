@@ -33,7 +33,7 @@ export class JudgedRows {
     if (known === undefined ? this.#samples.size >= conditionsMax : known.rows.size >= rowsMax) return;
     const sample = known ?? { rows: new Map<string, Row>(), bytes: 0 };
     const values = condition.columns.map((at) => row[at] ?? null);
-    const bytes = bytesIn(values);
+    const bytes = sizeOf(values);
     if (sample.bytes + bytes > bytesMax) return;
     const key = values.map((value) => (value === null ? "n" : `${String(value).length}:${value}`)).join();
     if (sample.rows.has(key)) return;
@@ -50,8 +50,8 @@ export class JudgedRows {
   forget(condition: Condition, count: number): void {
     const rows = new Map(this.#samples.get(condition)?.rows.entries().drop(count));
     if (rows.size === 0) this.#samples.delete(condition);
-    else this.#samples.set(condition, { rows, bytes: bytesIn([...rows.values()].flat()) });
+    else this.#samples.set(condition, { rows, bytes: sizeOf([...rows.values()].flat()) });
   }
 }
 
-const bytesIn = (values: Row) => values.reduce<number>((sum, value) => sum + (typeof value === "string" ? value.length : 8), 0);
+const sizeOf = (values: Row) => values.reduce<number>((sum, value) => sum + (typeof value === "string" ? value.length : 8), 0);

@@ -16,7 +16,7 @@ export interface StandIn {
   readonly show: (value: Logged) => string;
 }
 
-const bytesIn = (value: Logged) => Buffer.from(String(value), "latin1");
+const bufferOf = (value: Logged) => Buffer.from(String(value), "latin1");
 
 export function standInFor(type: ColumnType, localTime: LocalTime, isMariadb: boolean): StandIn {
   const { name, length = 10, decimals = 0 } = type;
@@ -54,7 +54,7 @@ export function standInFor(type: ColumnType, localTime: LocalTime, isMariadb: bo
     case "geometry":
     case "vector":
     case "xml":
-      return { ...cast(type, "BINARY", "binary"), show: (value) => `0x${bytesIn(value).toString("hex")}` };
+      return { ...cast(type, "BINARY", "binary"), show: (value) => `0x${bufferOf(value).toString("hex")}` };
   }
 }
 
@@ -62,8 +62,8 @@ function cast(type: ColumnType, to: string, charset = "utf8mb4"): StandIn {
   return {
     type,
     convert: (value) => value,
-    sql: (value) => `CAST(${value === null ? "NULL" : `_${charset} x'${bytesIn(value).toString("hex")}'`} AS ${to})`,
-    show: (value) => decodeText(bytesIn(value), charset),
+    sql: (value) => `CAST(${value === null ? "NULL" : `_${charset} x'${bufferOf(value).toString("hex")}'`} AS ${to})`,
+    show: (value) => decodeText(bufferOf(value), charset),
   };
 }
 
