@@ -117,9 +117,14 @@ export function greatestQuery(table: ByteString, key: ChunkKey): ByteString {
 /** If keys are sparser than this many values per row, chunks cannot be sized by key arithmetic. */
 const numbersPerRowMax = 1.25;
 
-/** The rows of a key of one integer lie so close together that the next chunk may be cut by counting instead of walking. */
+/**
+ * Whether the values of an integer key lie so close together that the next chunk can be cut without an index scan. A table's first chunk
+ * is taken to start at 1, as counters do; a wrong guess only makes the next chunk short.
+ */
 export function isDense({ lower, upper }: Pick<Chunk, "lower" | "upper">, rows: number): boolean {
-  return lower !== null && upper !== null && Number(BigInt(upper[0] ?? "0") - BigInt(lower[0] ?? "0")) <= rows * numbersPerRowMax;
+  if (upper === null) return false;
+  const span = Number(BigInt(upper[0] ?? "0") - BigInt(lower?.[0] ?? "0"));
+  return span > 0 && span <= rows * numbersPerRowMax;
 }
 
 /** The boundary `rows` numbers further, so at most as many rows; null when the stretch, or the table as it is now, ends before that. */

@@ -143,7 +143,9 @@ describe("chunks", () => {
     expect(isDense({ lower: ["100"], upper: ["200"] }, 100)).toBe(true);
     expect(isDense({ lower: ["-50"], upper: ["75"] }, 100)).toBe(true);
     expect(isDense({ lower: ["100"], upper: ["300"] }, 100)).toBe(false);
-    expect(isDense({ lower: null, upper: ["300"] }, 300)).toBe(false);
+    expect(isDense({ lower: null, upper: ["300"] }, 300)).toBe(true);
+    expect(isDense({ lower: null, upper: ["3000"] }, 300)).toBe(false);
+    expect(isDense({ lower: null, upper: ["-3000"] }, 300)).toBe(false);
     expect(isDense({ lower: ["18446744073709551000"], upper: ["18446744073709551100"] }, 100)).toBe(true);
     expect(boundaryByCount(["100"], null, "1000", 50)).toEqual(["150"]);
     expect(boundaryByCount(["18446744073709551000"], null, "18446744073709551615", 50)).toEqual(["18446744073709551050"]);
