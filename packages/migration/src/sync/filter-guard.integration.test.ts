@@ -1,8 +1,13 @@
 /** Row filters whose result is compared with the source's own. */
+import { Secret, silentLogger } from "@skein/base";
+import { parseCreateTable } from "@skein/mysql";
 import { type DatabaseServer, startMariadb, startMysql } from "@skein/servers";
 import { afterAll, beforeAll, describe, expect, test } from "vitest";
+import { endpointOf } from "../endpoint.ts";
+import { FilterGuard } from "./filter-guard.ts";
+import { RowWarnings } from "./row-warnings.ts";
 import { comparingRows, prepare, warningsOf } from "./testing/history.ts";
-import { start, synced, world } from "./testing/running-unit.ts";
+import { never, start, synced, world } from "./testing/running-unit.ts";
 
 /** A type, its values, and conditions on which the worker and the sources agree. */
 const columns: readonly (readonly [string, string, ...string[]])[] = [
@@ -84,6 +89,23 @@ describe.each([
 
   test("the rows just before a pause are checked too", async () => {
     expect(await disagreements([{ type: "INT", values: "1", condition: "town = 'Ålborg'" }], { pauses: true })).toHaveLength(1);
+  });
+
+  test("a sample is kept while the source refuses logins", async () => {
+    const config = await prepare(source, target, { copied: "CREATE USER locked IDENTIFIED BY '' ACCOUNT LOCK", logged: "DO 1" });
+    const warnings = new RowWarnings(silentLogger, config);
+    const endpoint = { ...endpointOf(config.from), user: "locked", password: new Secret("") };
+    const guard = new FilterGuard({ world, log: silentLogger, source: endpoint, warnings });
+    const table = parseCreateTable("CREATE TABLE t (x VARCHAR(9) CHARSET utf8mb4 COLLATE utf8mb4_danish_ci)", {
+      schema: "d",
+      flavor: "mariadb",
+    });
+    guard.judged.note({ rule: "f", text: "x = 'Ålborg'", table, columns: [0] }, ["Aalborg"]);
+    await guard.finish("", never);
+    expect(guard.waiting).toEqual([table]);
+    await source.sql("ALTER USER locked ACCOUNT UNLOCK");
+    await guard.finish("", never);
+    expect(warnings.all.map(({ code }) => code)).toEqual([36190]);
   });
 
   test("a disagreement is reported with its values, after a filter that the source refuses", async () => {

@@ -54,7 +54,7 @@ export class FilterGuard {
       await using pool = this.#createPool();
       await this.#look(pool, timezone, limit.signal);
     } catch (error) {
-      if (!limit.isOver) throw error;
+      if (!limit.isOver && !isServerFault(error)) throw error;
     }
   }
 
@@ -66,29 +66,34 @@ export class FilterGuard {
   async #look(pool: Pool, timezone: string, signal: AbortSignal): Promise<void> {
     for (const condition of this.judged.conditions) {
       const rows = this.judged.rowsOf(condition);
-      const found = await this.#ask(pool, condition, rows, timezone, signal);
-      this.judged.forget(condition, rows.length);
-      this.#checked.add(condition);
       const table = quoteTable(condition.table.schema, condition.table.name);
       const key = `${table} filter ${condition.rule}`;
-      if (found === null || this.#reported.has(key)) continue;
+      const found = this.#reported.has(key) ? null : await this.#ask(pool, condition, rows, timezone, signal);
+      this.judged.forget(condition, rows.length);
+      this.#checked.add(condition);
+      if (found === null) continue;
       this.#reported.add(key);
       this.#options.warnings.raise(key, () => dmErrors.filterDisagrees([condition.rule, table, found.values, found.isTrueInSource]));
     }
   }
 
+  /** Throws while the source cannot be reached, so that the sample is kept. */
   async #ask(pool: Pool, condition: Condition, rows: readonly Row[], timezone: string, outer: AbortSignal): Promise<Disagreement | null> {
     const { world, log } = this.#options;
     using limit = timeLimit(world.clock, answerMsMax, [outer]);
+    let isReached = false;
     try {
       using lease = await pool.acquire(limit.signal);
       const { connection } = lease;
+      await connection.ping(limit.signal);
+      isReached = true;
       const nowSeconds = Math.floor(world.clock.nowMs() / 1000);
       const check = planCrossCheck(condition, rows, { timezone, nowSeconds, isMariadb: connection.flavor === "mariadb" });
       await connection.execute(check.sessionSql, limit.signal);
       return check.disagreement((await connection.query(check.sql, limit.signal)).rows);
     } catch (error) {
       outer.throwIfAborted();
+      if (!isReached && !limit.isOver) throw error;
       // A filter may use what its source lacks, such as `->>` in MariaDB.
       if (!limit.isOver && !isServerFault(error) && !(error instanceof ExpressionError)) throw error;
       log.debug("the source did not evaluate a filter", { filter: condition.rule, error });

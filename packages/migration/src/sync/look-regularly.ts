@@ -30,7 +30,7 @@ export async function lookRegularly(
     } catch (error) {
       signal.throwIfAborted();
       if (dmErrors.commitsLost.is(error) || !isServerFault(error)) throw error;
-      log.debug("the target is inspected later", { error });
+      log.debug("a check is repeated later", { error });
     }
     pauseMs = Math.min(pauseMsMax, Math.max(pauseMsMin, (clock.monotonicMs() - startedMs) * pauseFactor));
   }
