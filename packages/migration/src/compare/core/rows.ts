@@ -77,12 +77,14 @@ export function describeDifference(table: ComparedTable, difference: Difference)
   const head = `${naming.map((at) => `${table.columns[at]?.name}=${shown(row, at)}`).join(", ")}: ${kindOf(difference)}`;
   if (source === undefined || target === undefined) return copies === 1 ? head : `${head} (${copies} copies)`;
   const { definition, columns } = table.target;
-  const note = (at: number) =>
-    definition.columns[columns[at]?.index ?? -1]?.generated === undefined ? "" : ", which computes it, so a repair cannot set it";
-  const changes = table.columns.flatMap(({ name }, at) =>
-    normalized(table, at, row[at] ?? null) === normalized(table, at, target.row[at] ?? null)
-      ? []
-      : [`${name} is ${shown(row, at)} in the source and ${shown(target.row, at)} in the target${note(at)}`],
+  const differing = [...table.columns.entries()].filter(
+    ([at]) => normalized(table, at, row[at] ?? null) !== normalized(table, at, target.row[at] ?? null),
+  );
+  // A repair of the other columns may correct the generated ones too.
+  const areGenerated = differing.every(([at]) => definition.columns[columns[at]?.index ?? -1]?.generated !== undefined);
+  const note = areGenerated ? ", which computes it, so a repair cannot set it" : "";
+  const changes = differing.map(
+    ([at, { name }]) => `${name} is ${shown(row, at)} in the source and ${shown(target.row, at)} in the target${note}`,
   );
   return `${head}: ${changes.join("; ") || "values inside a JSON document have different types"}`;
 }
