@@ -265,6 +265,21 @@ describe("a filter judges", () => {
     expect(await target.sql(`SHOW CREATE TABLE d.${table}`)).toEqual(before);
   });
 
+  test.each([
+    ["drop table", "DROP TABLE t, u"],
+    ["rename table", "RENAME TABLE t TO o, u TO t"],
+    ["drop table", "RENAME TABLE t TO o, u TO retired"],
+    ["drop column", "ALTER TABLE u ADD w INT, DROP v"],
+  ])("every part for %s before it runs one of %s", async (event, logged) => {
+    const config = await prepare(source, target, { copied, logged });
+    const blockAllowList = { ...config.blockAllowList, ignoreTables: [{ schema: "d", table: "retired" }] };
+    const columns = () =>
+      target.sql("SELECT TABLE_NAME, COLUMN_NAME FROM information_schema.COLUMNS WHERE TABLE_SCHEMA = 'd' ORDER BY 1, 2");
+    const before = await columns();
+    await expect(catchUp({ ...config, blockAllowList, filters: [filter("u", event, "Error")] })).rejects.toMatchObject({ code: 36015 });
+    expect(await columns()).toEqual(before);
+  });
+
   test("the DROP that a rename out of the task stands for by its text", async () => {
     const config = await prepare(source, target, { copied, logged: "RENAME TABLE u TO retired" });
     const blockAllowList = { ...config.blockAllowList, ignoreTables: [{ schema: "d", table: "retired" }] };

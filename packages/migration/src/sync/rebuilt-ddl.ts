@@ -128,9 +128,22 @@ export class RebuiltDdl {
   /** The clauses of an ALTER can depend on each other, so it stays whole unless TiDB or a filter needs its parts. */
   #split(statement: DdlStatement, event: QueryEvent): readonly DdlStatement[] {
     const parts = splitStatement(statement);
+    if (parts.length > 1) for (const part of parts) this.#refuseByFilter(part, event);
     if (statement.kind !== "alterTable" || this.#dialect === "tidb") return parts;
     const isWhole = this.#options.eventFilter.isEmpty || [statement, ...parts].every((one) => isLetPass(this.#options, one, event));
     return isWhole ? withRenameApart(statement) : parts;
+  }
+
+  /** A filter that stops the task must do so before any part has run, since the operator decides about the whole statement. */
+  #refuseByFilter(part: DdlStatement, event: QueryEvent): void {
+    const { tables, online } = this.#options;
+    const names = statementTables(part).map(({ schema = event.schema, name }) => ({ schema, name }));
+    const isWanted = ({ schema, name }: PlaceName) => tables.isWanted(schema, name);
+    const [first] = names;
+    if (first === undefined || !isWanted(first) || tables.isCopied(first.schema, first.name, event.end)) return;
+    if (names.some(({ schema, name }) => online?.isToolTable(schema, name) === true)) return;
+    if (isIgnored(judgeStatement(this.#options, part, event)) || names.every(isWanted)) return;
+    isIgnored(judgeStatement(this.#options, { kind: "dropTables", tables: [first], ifExists: true }, event));
   }
 
   #asStored(statement: DdlStatement): DdlStatement {
