@@ -451,7 +451,9 @@ function structureItems(
         const isFresh = doesLoad(first.subtask) && (removesMeta || !(await hasCheckpoint(first.subtask, target, signal)));
         const isCopying = doesDump(first.subtask) && (isFresh || first.subtask.mode === "dump");
         const continues = doesLoad(first.subtask) && !removesMeta;
-        const problems = await structureProblems(sources, target, { isFresh, continues, replicates: doesSync(first.subtask) }, signal);
+        const former = continues ? started.filter(({ name }) => name === first.subtask.name) : [];
+        const replicates = doesSync(first.subtask);
+        const problems = await structureProblems(sources, target, { isFresh, continues, replicates, former }, signal);
         for (const [name, { length }] of shardMode === "" && doesSync(first.subtask) ? groups : [])
           if (length > 1)
             problems.push(...warn(`${length} tables are merged into ${name}: without \`shard-mode\`, a schema change of one affects all`));

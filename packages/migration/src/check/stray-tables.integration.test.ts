@@ -1,5 +1,6 @@
 import { startMariadb } from "@skein/servers";
 import { expect, test } from "vitest";
+import { catchUp, prepare } from "../sync/testing/history.ts";
 import { world } from "../sync/testing/running-unit.ts";
 import { testSubtask } from "../testing/subtask.ts";
 import { checkTask } from "./check-task.ts";
@@ -17,4 +18,15 @@ test("the prechecks of a copy name the tables of the task that only the target h
   const routes = [{ schemaPattern: "e", tablePattern: "", targetSchema: "renamed", targetTable: "", ...noExtracts }];
   const { text } = await checkTask(world, [testSubtask(source, target, { mode: "all", blockAllowList, routes })]);
   expect(text).toMatch(/26140.*only the target has `d`.`old`, `renamed`.`gone`, which/);
+});
+
+test("those of an update name only the ones that it brings into the task", async () => {
+  await using source = await startMariadb(world);
+  await using target = await startMariadb(world);
+  const config = await prepare(source, target, { copied: "CREATE TABLE lagging (a INT); CREATE TABLE added (a INT)", logged: "DO 0" });
+  await catchUp(config);
+  await source.sql("DROP TABLE d.lagging, d.added");
+  const former = { ...config, blockAllowList: { ...config.blockAllowList, ignoreTables: [{ schema: "d", table: "added" }] } };
+  const { text } = await checkTask(world, [{ ...config, mode: "all" }], { started: [former] });
+  expect(text).toMatch(/26140.*only the target has `d`.`added`, which/);
 });

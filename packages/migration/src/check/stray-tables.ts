@@ -1,8 +1,10 @@
 /** Tables that the task would migrate, but that only the target has, as when the source has dropped them since a rehearsal. */
+
 import type { CodedError } from "@skein/base";
 import { type Connection, quoteTable } from "@skein/mysql";
+import type { SubtaskConfig } from "../config/subtask-config.ts";
 import { dmErrors } from "../errors.ts";
-import { routedTables, selectionOf } from "../filter/core/table-selection.ts";
+import { routedTables, selectionOf, type TableSelection } from "../filter/core/table-selection.ts";
 import { rowsIfThere } from "../live/servers.ts";
 import type { NameFolding } from "../sync/server-defaults.ts";
 import { readRoutedSchemas } from "./schema-defaults.ts";
@@ -10,8 +12,10 @@ import type { Source } from "./source-facts.ts";
 
 const namesMax = 10;
 
+/** `former` are the subtasks that an update replaces. Their own tables are left to replication, which may have yet to drop them. */
 export async function strayTableRisks(
   sources: readonly Source[],
+  former: readonly SubtaskConfig[],
   target: Connection,
   fold: NameFolding,
   signal: AbortSignal,
@@ -24,11 +28,14 @@ export async function strayTableRisks(
   const bySchema = Map.groupBy(unwritten, ({ schema }) => fold(schema));
   const stray = new Set<string>();
   for (const { subtask, connection } of sources) {
-    const { filter, router } = selectionOf(subtask);
-    for (const { name, to } of await readRoutedSchemas(connection, { filter, router }, subtask.metaSchema, signal))
-      for (const place of bySchema.get(fold(to)) ?? [])
-        if (filter.tableAllowed(name, place.table) && keyOf(router.route(name, place.table)) === keyOf(place))
-          stray.add(quoteTable(place.schema, place.table));
+    const selection = selectionOf(subtask);
+    const before = former.filter(({ sourceId }) => sourceId === subtask.sourceId).map(selectionOf);
+    for (const { name, to } of await readRoutedSchemas(connection, selection, subtask.metaSchema, signal))
+      for (const place of bySchema.get(fold(to)) ?? []) {
+        const selects = ({ filter, router }: TableSelection) =>
+          filter.tableAllowed(name, place.table) && keyOf(router.route(name, place.table)) === keyOf(place);
+        if (selects(selection) && !before.some(selects)) stray.add(quoteTable(place.schema, place.table));
+      }
   }
   const more = stray.size > namesMax ? ` and ${stray.size - namesMax} more` : "";
   return stray.size === 0 ? [] : [dmErrors.strayTables([[...stray].sort().slice(0, namesMax).join(", ") + more])];

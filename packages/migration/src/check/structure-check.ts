@@ -1,6 +1,7 @@
 /** The precheck of each table: its definition on both servers, the rules that name it, and what the target already has in it. */
 
 import { type Connection, quoteTable, type TableDefinition } from "@skein/mysql";
+import type { SubtaskConfig } from "../config/subtask-config.ts";
 import { logsCascades } from "../copy/source.ts";
 import { dmErrors } from "../errors.ts";
 import { routedTables, selectionOf } from "../filter/core/table-selection.ts";
@@ -32,11 +33,20 @@ import { unknownZoneRisks } from "./unknown-zones.ts";
 
 const warning = ({ message }: { readonly message: string }): CheckProblem => ({ severity: "warn", short_error: message });
 
-/** `isFresh`: the task is about to copy its tables from the beginning. `continues`: it keeps what an earlier run has copied. */
+interface Start {
+  /** The task is about to copy its tables from the beginning. */
+  readonly isFresh: boolean;
+  /** It keeps what an earlier run has copied. */
+  readonly continues: boolean;
+  readonly replicates: boolean;
+  /** Its started subtasks, if it is updated. */
+  readonly former: readonly SubtaskConfig[];
+}
+
 export async function structureProblems(
   sources: readonly Source[],
   target: Connection,
-  { isFresh, continues, replicates }: { readonly isFresh: boolean; readonly continues: boolean; readonly replicates: boolean },
+  { isFresh, continues, replicates, former }: Start,
   signal: AbortSignal,
 ): Promise<CheckProblem[]> {
   const problems: CheckProblem[] = [];
@@ -131,7 +141,7 @@ export async function structureProblems(
   for (const source of continues ? sources : []) contents.push(...(await earlierCopyRisks(source, target, signal)));
   if (isFresh && !contents.some((risk) => dmErrors.copyFinished.is(risk)))
     contents.push(...(await leftoverRisks(target, new Set([...prepared].filter((name) => !continued.has(name))), signal)));
-  if (isFresh) contents.push(...(await strayTableRisks(sources, target, fold, signal)));
+  if (isFresh || former.length > 0) contents.push(...(await strayTableRisks(sources, isFresh ? [] : former, target, fold, signal)));
   contents.push(...(await schemaRisks(target, schemas, fold, signal)));
   // First, since the report shows only the first warnings.
   return [...contents.map(warning), ...problems];
