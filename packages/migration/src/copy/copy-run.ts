@@ -1,4 +1,5 @@
 /** Shared state of a running copy: its tables, its target and their recorded progress. */
+
 import type { Semaphore, World } from "@skein/base";
 import { type ByteString, type Position, quoteByteString, type TableDefinition } from "@skein/mysql";
 import type { SubtaskConfig } from "../config/subtask-config.ts";
@@ -14,6 +15,7 @@ import { nextState, type TableEvent, type TableState } from "./core/table-state.
 import type { PreparedShape } from "./prepared-writer.ts";
 import type { RowCondition } from "./row-condition.ts";
 import type { SharedSnapshot } from "./shared-snapshot.ts";
+import type { SnapshotChanges } from "./snapshot-changes.ts";
 import type { SourceDefinition } from "./source.ts";
 import type { TargetTablePlace } from "./structures.ts";
 
@@ -85,6 +87,7 @@ export interface CopyTable {
 
 export interface TableSnapshot {
   readonly shared: SharedSnapshot;
+  readonly changes: SnapshotChanges;
   readonly source: SourceDefinition;
   /** The table does not need it: if it is lost, the chunks stay and the rest is read later. */
   readonly isOptional: boolean;

@@ -8,7 +8,7 @@ import type { DbConfig } from "../config/subtask-config.ts";
 import { endpointOf } from "../endpoint.ts";
 import { dmErrors } from "../errors.ts";
 import { type LoggingServer, outlineEvent, parseEvent } from "../sync/core/logged-statement.ts";
-import { keyOf } from "../sync/core/table-key.ts";
+import { foldedKeyOf } from "../sync/core/table-key.ts";
 import { concernedNames, type PlaceName } from "../sync/core/written-statement.ts";
 import { LogHistory } from "../sync/log-history.ts";
 import { commentVersion } from "../sync/server-defaults.ts";
@@ -16,7 +16,7 @@ import type { SourceTable } from "./source.ts";
 
 interface Dumped {
   readonly tables: readonly SourceTable[];
-  /** Those that were gone when their turn came, by `keyOf`. */
+  /** Those that were gone when their turn came, by `foldedKeyOf`. */
   readonly missed: ReadonlySet<string>;
   readonly start: Position;
   /** Read while the snapshot is still open. */
@@ -33,23 +33,23 @@ export async function refuseChangedTables(
 ): Promise<void> {
   if (comparePositions(start, end) === 0) return;
   const server = { flavor: source.flavor, sourceVersion: commentVersion(source.serverVersion) };
-  const dumped = new Set(tables.map(({ schema, table }) => keyOf(schema, table)));
+  const dumped = new Set(tables.map(({ schema, table }) => foldedKeyOf(schema, table)));
   const written = new Set<string>();
   const history = new LogHistory(world, endpointOf(from), async () => source);
   for await (const event of history.since({ ...start, gtidSet: null }, signal)) {
     if (comparePositions(event.end, end) > 0) return;
-    if (event.kind === "rows") written.add(keyOf(event.table.schema, event.table.table));
+    if (event.kind === "rows") written.add(foldedKeyOf(event.table.schema, event.table.table));
     if (event.kind !== "query" || event.role !== "statement") continue;
     const outline = outlineEvent(event, server);
     if (outline?.what === "drop table" || outline?.what === "create table") {
       // The dump lacks a dropped table. That is right unless it has rows to replay, or is back.
       const matters = (key: string) => missed.has(key) && (outline.what === "create table" || written.has(key));
-      const lost = concernedNames(outline, event.schema).find(({ schema, name }) => matters(keyOf(schema, name)));
+      const lost = concernedNames(outline, event.schema).find(({ schema, name }) => matters(foldedKeyOf(schema, name)));
       if (lost !== undefined) throw changedDuringDump(lost, "dropped");
     }
     if (outline?.what !== "alter table" && outline?.what !== "rename table") continue;
-    const changed = concernedNames(outline, event.schema).find(({ schema, name }) => dumped.has(keyOf(schema, name)));
-    if (changed !== undefined && !isRepeatable(event, server, written.has(keyOf(changed.schema, changed.name))))
+    const changed = concernedNames(outline, event.schema).find(({ schema, name }) => dumped.has(foldedKeyOf(schema, name)));
+    if (changed !== undefined && !isRepeatable(event, server, written.has(foldedKeyOf(changed.schema, changed.name))))
       throw changedDuringDump(changed, "renamed or altered");
   }
 }

@@ -7,7 +7,7 @@ import { endpointOf } from "../endpoint.ts";
 import { dmErrors, isServerFault } from "../errors.ts";
 import { createTableFilter, type TableFilter } from "../filter/core/table-filter.ts";
 import { createdSecondsOf, readSourceLog } from "../relay/source-log.ts";
-import { keyOf } from "../sync/core/table-key.ts";
+import { foldedKeyOf } from "../sync/core/table-key.ts";
 import { hasJsonTable } from "../sync/server-defaults.ts";
 import type { Landmark } from "../target/checkpoint-store.ts";
 import { bytesOf } from "../target/core/meta-tables.ts";
@@ -197,7 +197,7 @@ class DumpUnit implements Unit {
     const { clock } = this.#world;
     const source = await readDefinition(connection, schema, table, signal);
     if (source === null) {
-      this.#missed.add(keyOf(schema, table));
+      this.#missed.add(foldedKeyOf(schema, table));
       return;
     }
     const exact = withFloatDefaults(source.create, await exactFloatDefaults(connection, source.definition, signal));

@@ -15,13 +15,17 @@ import { unloggedWrites } from "./unlogged-writes.ts";
 export interface Storage {
   /** Null if the account may not see them. */
   readonly idsOf: ((table: TableName) => string) | null;
-  /** How many statements the whole server has run that can move rows to another name. */
   readonly moves: string;
 }
 
-export async function readStorage(connection: Connection, signal: AbortSignal): Promise<Storage> {
+/** How many statements the whole server has begun that can move rows to another name. */
+export async function countMoves(connection: Connection, signal: AbortSignal): Promise<string> {
   const counters = "SHOW GLOBAL STATUS WHERE Variable_name IN ('Com_alter_table', 'Com_rename_table')";
-  const moves = (await connection.query(counters, signal)).rows.join();
+  return (await connection.query(counters, signal)).rows.join();
+}
+
+export async function readStorage(connection: Connection, signal: AbortSignal): Promise<Storage> {
+  const moves = await countMoves(connection, signal);
   const view = connection.flavor === "mariadb" ? "INNODB_SYS_TABLES" : "INNODB_TABLES";
   try {
     const { rows } = await connection.query(`SELECT NAME, TABLE_ID FROM information_schema.${view}`, signal);

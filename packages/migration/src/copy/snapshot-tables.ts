@@ -16,8 +16,10 @@ import { isLoggedInPart } from "./core/row-image.ts";
 import { ignoresSnapshots, needsOneMoment } from "./core/row-rules.ts";
 import { outOfMoment, sharedSnapshots, snapshotGroups, type TableFacts } from "./core/snapshot-groups.ts";
 import { isRead } from "./core/table-state.ts";
+import { countMoves } from "./one-moment.ts";
 import { SharedSnapshot } from "./shared-snapshot.ts";
 import { openLocked, openSnapshot } from "./snapshot.ts";
+import { SnapshotChanges } from "./snapshot-changes.ts";
 import { leanestRowImage, logsEveryCascade, openSource, readDefinition, type SourceDefinition } from "./source.ts";
 import { type Admission, sourceWork } from "./source-link.ts";
 import { targetKey } from "./structures.ts";
@@ -125,6 +127,7 @@ export async function openSnapshots(
     await using control = await sourceWork(() => openSource(run.world, run.config.from, signal), signal);
     await sourceWork(() => admit(control, signal), signal);
     const before = await readDefinitions(tables, control, signal);
+    const moves = await sourceWork(() => countMoves(control, signal), signal);
     const opening = isLocked
       ? openLocked(run.world, run.config, tables, signal)
       : openSnapshot(run.world, run.config, { consistency: consistency ?? "auto", connections, tables, usesSavepoints: isOffered }, signal);
@@ -140,8 +143,9 @@ export async function openSnapshots(
     const after = await readDefinitions(tables, control, signal);
     if (tables.some((table) => !after.get(table) || after.get(table)?.text !== before.get(table)?.text)) continue;
     const shared = new SharedSnapshot(opened);
+    const changes = new SnapshotChanges(run, opened.position, moves);
     for (const table of tables) {
-      table.snapshot = { shared, source: after.get(table) as SourceDefinition, isOptional: optional.has(table) };
+      table.snapshot = { shared, changes, source: after.get(table) as SourceDefinition, isOptional: optional.has(table) };
       move(table, { kind: "release" });
     }
     wake();

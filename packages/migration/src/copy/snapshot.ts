@@ -25,6 +25,7 @@ export interface Snapshot extends AsyncDisposable {
 
 const togetherTriesMax = 10;
 const preparedTriesMax = 20;
+const limitLockWaits = `SET SESSION lock_wait_timeout = ${lockWaitSeconds}`;
 const beginSnapshot = "START TRANSACTION /*!40100 WITH CONSISTENT SNAPSHOT */";
 
 interface SnapshotOptions {
@@ -84,6 +85,8 @@ async function open(world: World, config: SubtaskConfig, options: SnapshotOption
   try {
     for (let index = 0; index < options.connections; index++) connections.push(await openSource(world, config.from, signal));
     if (options.usesSavepoints === true) for (const connection of connections) await letSavepointsUnlock(connection, signal);
+    // An ALTER waits for the connection that has read its table, and the others wait behind it. The server sees no deadlock in that.
+    if (connections.length > 1) for (const connection of connections) await connection.execute(limitLockWaits, signal);
     const first = connections[0] as Connection;
     const begin = async () => {
       for (const connection of connections) await connection.execute(beginSnapshot, signal);
@@ -158,7 +161,7 @@ async function lock(
     if (tables.length === 0) return;
     await locker.execute(`LOCK TABLES ${tables.map(({ schema, table }) => `${sourceTable(schema, table)} READ`).join(", ")}`, signal);
   };
-  await locker.execute(`SET SESSION lock_wait_timeout = ${lockWaitSeconds}`, signal);
+  await locker.execute(limitLockWaits, signal);
   try {
     if (consistency === "lock") return await lockTables();
     const flush = () => locker.execute("FLUSH TABLES WITH READ LOCK", signal);

@@ -7,7 +7,7 @@ import { type CopyRun, type CopyTable, move, restartsMax, saveRow, type TableSna
 import { chunkKey, remainingStretches } from "./core/chunk-plan.ts";
 import { lostDigits } from "./core/lost-digits.ts";
 import { needsOneMoment } from "./core/row-rules.ts";
-import { endOfLog, lowWatermark, readDefinition, type SourceDefinition, sourceTable } from "./source.ts";
+import { endOfLog, lowWatermark, readDefinition, type SourceDefinition, SourceFailure, sourceTable } from "./source.ts";
 import { retried, type SourceLink, type SourceReader, sourceWork } from "./source-link.ts";
 import { hasLeftPlace, prepareTargetTable } from "./structures.ts";
 import { clearTable, finishTable, leaveToUser, makePlace, markGone } from "./table-place.ts";
@@ -111,11 +111,12 @@ async function copyOther(
 export async function beginInSnapshot(
   run: CopyRun,
   table: CopyTable,
-  { shared, source, isOptional }: TableSnapshot,
+  snapshot: TableSnapshot,
   reader: SourceReader,
   link: SourceLink,
   signal: AbortSignal,
 ): Promise<void> {
+  const { shared, source, isOptional } = snapshot;
   await run.world.faults.at("copy:snapshot");
   if (isOptional && (await continueOrClear(run, table, source, signal))) return;
   table.readIn = shared.isExact ? shared : null;
@@ -130,10 +131,28 @@ export async function beginInSnapshot(
     definition,
     isTargetOurs,
   });
+  if (!isOptional && !(await holdUnchanged(table, snapshot, reader, link, signal))) return move(table, { kind: "break" });
   const key = chunkKey(definition);
   if (key === null) return await copyWhole(run, table, place, reader, signal);
   table.reading = planReading(run, table, text, key, place);
   move(table, { kind: "readInChunks", left: remainingStretches([]) });
+}
+
+/** Takes the table's metadata lock, which keeps DDL away until the snapshot ends. False if that comes too late. */
+async function holdUnchanged(
+  { schema, table }: CopyTable,
+  { changes, source }: TableSnapshot,
+  reader: SourceReader,
+  link: SourceLink,
+  signal: AbortSignal,
+): Promise<boolean> {
+  try {
+    await retried(reader, (connection) => connection.query(`SELECT 1 FROM ${sourceTable(schema, table)} LIMIT 0`, signal), signal);
+    return !(await retried(link, (connection) => changes.hasChanged(source, connection, signal), signal));
+  } catch (error) {
+    if (error instanceof SourceFailure) return false;
+    throw error;
+  }
 }
 
 /** All its rows are in the target: the high watermark, if the structure is still the one of the low watermark. */
@@ -153,7 +172,10 @@ export async function endTable(run: CopyRun, table: CopyTable, link: SourceLink,
   const isAltered = place !== undefined && (await hasLeftPlace(run.target, table.route, place, signal));
   if (isAltered) await leaveToUser(run, table, signal);
   const needsSnapshot = snapshot?.isOptional === false;
-  if (!isBroken && !isAltered && (needsSnapshot || now?.text === table.reading?.text)) {
+  const isUnchanged = async () =>
+    now?.text === table.reading?.text &&
+    (snapshot === null || !(await retried(link, (connection) => snapshot.changes.hasChanged(snapshot.source, connection, signal), signal)));
+  if (!isBroken && !isAltered && (needsSnapshot || (await isUnchanged()))) {
     await refuseLostDigits(run, table, await link.get(), signal);
     const position = snapshot?.shared.isExact === true ? snapshot.shared.position : high;
     return await finishTable(run, table, position, now?.create ?? "", signal);

@@ -3,7 +3,7 @@ import { timeLimit } from "@skein/base";
 import type { Position } from "@skein/mysql";
 import { endpointOf } from "../endpoint.ts";
 import { isServerFault } from "../errors.ts";
-import { keyOf } from "../sync/core/table-key.ts";
+import { foldedKeyOf } from "../sync/core/table-key.ts";
 import { concernedNames } from "../sync/core/written-statement.ts";
 import { LogHistory } from "../sync/log-history.ts";
 import type { SyncUnit } from "../sync/sync-unit.ts";
@@ -24,7 +24,7 @@ export async function compareAtEnd(
   try {
     await using source = await connect(world, config.from, signal);
     const changed = await changedSince(new LogHistory(world, endpointOf(config.from), async () => source), end, signal);
-    await unit.compareDefinitions((schema, table) => changed.has(keyOf(schema, table).toLowerCase()), signal);
+    await unit.compareDefinitions((schema, table) => changed.has(foldedKeyOf(schema, table)), signal);
   } catch (error) {
     outer.throwIfAborted();
     if (!limit.isOver && !isServerFault(error)) throw error;
@@ -36,6 +36,6 @@ export async function compareAtEnd(
 async function changedSince(history: LogHistory, end: Position, signal: AbortSignal): Promise<Set<string>> {
   const changed = new Set<string>();
   for await (const { outline, defaultSchema } of history.statementsSince(end, signal))
-    for (const { schema, name } of concernedNames(outline, defaultSchema)) changed.add(keyOf(schema, name).toLowerCase());
+    for (const { schema, name } of concernedNames(outline, defaultSchema)) changed.add(foldedKeyOf(schema, name));
   return changed;
 }

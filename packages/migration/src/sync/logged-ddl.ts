@@ -12,7 +12,7 @@ import {
 import { isSystemSchema } from "../filter/core/table-filter.ts";
 import { filterClauses, judgeSequences, judgeStatement } from "./core/judge-statement.ts";
 import { outlineEvent, parseEvent, sqlModeOf } from "./core/logged-statement.ts";
-import { keyOf } from "./core/table-key.ts";
+import { foldedKeyOf } from "./core/table-key.ts";
 import type { PlaceName } from "./core/written-statement.ts";
 import type { DdlHandlerOptions } from "./ddl-options.ts";
 
@@ -61,7 +61,7 @@ export class LoggedDdl {
   /** Those of the statement's tables for which the event filter allows some part. */
   unfiltered(names: readonly PlaceName[]): readonly PlaceName[] {
     if (this.isLetPass()) return names;
-    const keyOfName = ({ schema = this.event.schema, name }: TableName) => keyOf(schema, name).toLowerCase();
+    const keyOfName = ({ schema = this.event.schema, name }: TableName) => foldedKeyOf(schema, name);
     const passing = passingParts(this.#options, this.statements(), this.event);
     const keys = new Set(passing.flatMap(statementTables).map(keyOfName));
     return names.filter((name) => keys.has(keyOfName(name)));

@@ -26,7 +26,7 @@ import type { Member, TableRef } from "../shard/core/group.ts";
 import type { Landmark } from "../target/checkpoint-store.ts";
 import { lacksMembers, withLoggedCharsets } from "./core/first-structure.ts";
 import type { EventPlace, LogOrder } from "./core/log-order.ts";
-import { keyOf } from "./core/table-key.ts";
+import { foldedKeyOf, keyOf } from "./core/table-key.ts";
 import { planTable, type TablePlan, underFilters } from "./core/table-plan.ts";
 import type { PlaceName } from "./core/written-statement.ts";
 import { PastStructures, type PastStructuresOptions } from "./past-structures.ts";
@@ -221,7 +221,7 @@ export class Tables {
       statement.kind === "dropDatabase" ? [{ schema: statement.name, name: table }] : statementTables(statement),
     );
     const key = keyOf(schema, table);
-    if (present === null || changed.some((each) => keyOf(each.schema ?? "", each.name).toLowerCase() === key.toLowerCase())) return null;
+    if (present === null || changed.some((each) => foldedKeyOf(each.schema ?? "", each.name) === key.toLowerCase())) return null;
     tracker.removeTable(schema, table);
     await this.#adopt(present, signal);
     // Its later changes are not followed.

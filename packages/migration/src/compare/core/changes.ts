@@ -12,7 +12,7 @@ import {
   type RowsEvent,
   type TableMap,
 } from "@skein/mysql";
-import { keyOf } from "../../sync/core/table-key.ts";
+import { foldedKeyOf } from "../../sync/core/table-key.ts";
 import type { Pairing } from "../catalog.ts";
 import { type ComparedTable, nameOf, type Side, type SideColumn } from "./compared-table.ts";
 import { normalized, type RowKey } from "./rows.ts";
@@ -72,14 +72,14 @@ export class ChangeReader {
       const own = [...sources, target].map((place, at) => ({ ...place, side: sides[at] ?? null, action: null }));
       for (const each of [...own, ...ancestors.map((ancestor) => ({ ...ancestor, side: null }))]) {
         if (each.server !== server) continue;
-        const name = keyOf(each.schema, each.name).toLowerCase();
+        const name = foldedKeyOf(each.schema, each.name);
         this.#watchers.set(name, [...(this.#watchers.get(name) ?? []), { pairing, side: each.side, action: each.action }]);
       }
     }
   }
 
   addRows(event: RowsEvent, changes: Changes): void {
-    for (const watcher of this.#watchers.get(keyOf(event.table.schema, event.table.table).toLowerCase()) ?? []) {
+    for (const watcher of this.#watchers.get(foldedKeyOf(event.table.schema, event.table.table)) ?? []) {
       if (watcher.action !== null && watcher.action !== event.action) continue;
       const { id } = watcher.pairing;
       const keys = changes.keyCount < keyCountMax ? loggedKeys(watcher, event) : null;
@@ -102,7 +102,7 @@ export class ChangeReader {
     if (outline === null || outline.names.length === 0) return this.addEverything(changes);
     for (const { schema = event.schema, name, role } of outline.names) {
       if (role === "like" || role === "referenced" || role === "qualifier") continue;
-      const key = keyOf(schema, name).toLowerCase();
+      const key = foldedKeyOf(schema, name);
       const named = name === "" ? [...this.#watchers.keys()].filter((each) => each.startsWith(key)) : [key];
       for (const { pairing } of named.flatMap((each) => this.#watchers.get(each) ?? [])) changes.redefined.add(pairing.id);
       if (name === "" || this.#scope?.includes(schema, name) !== true) continue;

@@ -79,6 +79,7 @@ export function nextState(state: TableState, event: TableEvent): TableState {
       if (state.kind === "chunks" || state.kind === "broken") return { ...state, running: state.running - 1 };
       break;
     case "break":
+      if (state.kind === "held") return { kind: "broken", running: 0 };
       if (state.kind === "chunks" || state.kind === "broken") return { kind: "broken", running: state.running - 1 };
       break;
     case "end":

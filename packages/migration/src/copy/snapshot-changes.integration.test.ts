@@ -1,0 +1,86 @@
+/** Tables that the source changes after a snapshot was opened, and before they are read in it. */
+import { nodeWorld } from "@skein/base";
+import { type DatabaseServer, startMariadb, startMysql } from "@skein/servers";
+import { afterAll, beforeAll, describe, expect, test } from "vitest";
+import { catchUp, prepare } from "../sync/testing/history.ts";
+import { expectEqual, never, world } from "../sync/testing/running-unit.ts";
+import { testSubtask } from "../testing/subtask.ts";
+import { loadCopyState } from "./copy-store.ts";
+import { createCopyUnit } from "./copy-unit.ts";
+import { openSource } from "./source.ts";
+
+const harmful = [
+  "ALTER TABLE z RENAME COLUMN w TO w_old; ALTER TABLE z ADD w INT",
+  "ALTER TABLE z RENAME COLUMN v TO w, RENAME COLUMN w TO v",
+  "ALTER TABLE z ADD n INT; UPDATE z SET n = w + 1; ALTER TABLE z DROP w; ALTER TABLE z RENAME COLUMN n TO w",
+  "ALTER TABLE p EXCHANGE PARTITION p0 WITH TABLE z",
+  "RENAME TABLE z TO x, y TO z, x TO y",
+];
+
+describe.each([
+  ["mariadb", startMariadb],
+  ["mysql-8", startMysql],
+] as const)("%s", (release, startServer) => {
+  let source: DatabaseServer;
+  let target: DatabaseServer;
+  beforeAll(async () => {
+    [source, target] = await Promise.all([startServer(world, { release }), startServer(world, { release })]);
+  });
+  afterAll(() => Promise.all([source, target].map((server) => server[Symbol.asyncDispose]())));
+
+  /** Copies three tables, replicates, and returns how many reads began. In a `full` task they have keys, and so need no snapshot. */
+  async function migrate(mode: "all" | "full", change: string): Promise<number> {
+    const columns = `(id INT ${mode === "full" ? "PRIMARY KEY" : ""}, v INT, w INT)`;
+    const logged = `CREATE TABLE p ${columns} PARTITION BY HASH (id); CREATE TABLE y ${columns}; CREATE TABLE z ${columns};
+      INSERT p VALUES (1, 2, 3); INSERT y VALUES (4, 5, 6); INSERT z VALUES (7, 8, 9)`;
+    await prepare(source, target, { copied: "DO 0", logged });
+    const usual = testSubtask(source, target, { mode, name: "changed" });
+    const blockAllowList = { ...usual.blockAllowList, ignoreDbs: ["skein_mark"] };
+    const config = { ...usual, blockAllowList, dumper: { ...usual.dumper, threads: 1 } };
+    let reads = 0;
+    const at = async (point: string) => {
+      if (point === "copy:snapshot" && ++reads === 1) await source.sql(`USE d; ${change}`);
+    };
+    await using copy = createCopyUnit(nodeWorld({ faults: { at } }), config, { worker: "w1" });
+    await copy.run(never);
+    await using connection = await openSource(world, config.to, never);
+    await catchUp({ ...usual, mode: "all" }, world, await loadCopyState(connection, config, source.family, never));
+    expect(await expectEqual(source, target, "d")).toBe(3);
+    return reads;
+  }
+
+  describe.each(["all", "full"] as const)("task-mode %s", (mode) => {
+    test.each(harmful)("copies the table again after %s", async (change) => {
+      expect(await migrate(mode, change)).toBeGreaterThan(3);
+    });
+  });
+
+  test("a new column or default does not restart the copy", async () => {
+    expect(await migrate("all", "ALTER TABLE z ADD n INT AS (v + 1); ALTER TABLE y ALTER v SET DEFAULT 1")).toBe(3);
+  });
+});
+
+test("an ALTER that waits between two threads of a snapshot does not block them for good", async () => {
+  await using source = await startMariadb(world);
+  await using target = await startMariadb(world);
+  const logged = "CREATE TABLE t (id INT PRIMARY KEY) SELECT seq id FROM seq_1_to_20000; ANALYZE TABLE t";
+  await prepare(source, target, { copied: "DO 0", logged });
+  const usual = testSubtask(source, target, { mode: "all", name: "blocked" });
+  const blockAllowList = { ...usual.blockAllowList, ignoreDbs: ["skein_mark"] };
+  const config = { ...usual, blockAllowList, dumper: { ...usual.dumper, threads: 2, extraArgs: "--consistency auto" } };
+  let hasBegun = false;
+  let altering: Promise<unknown> | undefined;
+  let waiting: Promise<unknown> | undefined;
+  const alter = async () => {
+    altering = source.sql("ALTER TABLE d.t ADD n INT");
+    const waits = "SELECT 1 FROM information_schema.PROCESSLIST WHERE STATE LIKE '%metadata lock'";
+    await expect.poll(() => source.sql(waits), { timeout: 30_000 }).toHaveLength(1);
+  };
+  const at = async (point: string) => void (hasBegun ||= point === "copy:snapshot");
+  const isPlaced = async () => hasBegun && (await target.sql("SHOW TABLES FROM d")).length > 0;
+  const pace = async () => void ((await isPlaced()) && (await (waiting ??= alter())));
+  await using copy = createCopyUnit(nodeWorld({ faults: { at } }), config, { worker: "w1", pace, chunkBytes: 16_384 });
+  await copy.run(never);
+  await altering;
+  expect(await expectEqual(source, target, "d")).toBe(20_000);
+});

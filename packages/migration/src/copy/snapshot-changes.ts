@@ -1,0 +1,77 @@
+/**
+ * A snapshot holds rows, not names. If a table, a partition or a column gives up its name before it is read, the read shows whatever has
+ * the name by then, without an error, and replication would repeat the change.
+ */
+import { isCodedError, Semaphore } from "@skein/base";
+import { type Connection, comparePositions, type Position, type QueryEvent } from "@skein/mysql";
+import { endpointOf } from "../endpoint.ts";
+import { isServerFault } from "../errors.ts";
+import { retiredBy } from "../shard/core/change.ts";
+import { type LoggingServer, outlineEvent, parseEvent } from "../sync/core/logged-statement.ts";
+import { foldedKeyOf } from "../sync/core/table-key.ts";
+import { concernedNames } from "../sync/core/written-statement.ts";
+import { LogHistory } from "../sync/log-history.ts";
+import { commentVersion } from "../sync/server-defaults.ts";
+import type { CopyRun } from "./copy-run.ts";
+import { countMoves } from "./one-moment.ts";
+import { endOfLog, readDefinition, type SourceDefinition } from "./source.ts";
+
+export class SnapshotChanges {
+  readonly #run: CopyRun;
+  readonly #movesBefore: string;
+  readonly #turn = new Semaphore(1);
+  readonly #logged = new Map<string, { isHarmful: boolean }>();
+  #readUpTo: Position;
+
+  /** `movesBefore` is from `countMoves`, before the snapshot was opened. */
+  constructor(run: CopyRun, position: Position, movesBefore: string) {
+    this.#run = run;
+    this.#readUpTo = position;
+    this.#movesBefore = movesBefore;
+  }
+
+  /** Whether a read of the table may no longer show the snapshot's values. New columns and indexes do no harm. */
+  async hasChanged({ definition, text }: SourceDefinition, connection: Connection, signal: AbortSignal): Promise<boolean> {
+    const isAltered = (await readDefinition(connection, definition.schema, definition.name, signal))?.text !== text;
+    // The binlog is large, so it needs a reason to be read. A slow exchange of a partition may have been counted before the snapshot.
+    if (!isAltered && !/\bPARTITION BY\b/.test(text) && (await countMoves(connection, signal)) === this.#movesBefore) return false;
+    await this.#readLog(connection, signal).catch((error: unknown) => {
+      signal.throwIfAborted();
+      // Such a task needs no binlog, and warns of changed tables at its end.
+      if (this.#run.config.mode !== "full" || !isServerFault(error)) throw error;
+    });
+    return this.#logged.get(foldedKeyOf(definition.schema, definition.name))?.isHarmful ?? isAltered;
+  }
+
+  async #readLog(connection: Connection, signal: AbortSignal): Promise<void> {
+    const end = await endOfLog(connection, signal);
+    using _turn = await this.#turn.acquire(signal);
+    if (comparePositions(this.#readUpTo, end) >= 0) return;
+    const server = { flavor: connection.flavor, sourceVersion: commentVersion(connection.serverVersion) };
+    const history = new LogHistory(this.#run.world, endpointOf(this.#run.config.from), async () => connection);
+    for await (const event of history.since({ ...this.#readUpTo, gtidSet: null }, signal)) {
+      if (comparePositions(event.end, end) > 0) break;
+      if (event.kind === "query" && event.role === "statement") this.#note(event, server);
+    }
+    this.#readUpTo = end;
+  }
+
+  #note(event: QueryEvent, server: LoggingServer): void {
+    const outline = outlineEvent(event, server);
+    if (outline === null || !/^(?:(?:alter|rename) table|(?:create|drop) index)$/.test(outline.what)) return;
+    const keys = concernedNames(outline, event.schema).map(({ schema, name }) => foldedKeyOf(schema, name));
+    const isHarmful = keys.length > 1 || retiresColumn(event, server);
+    for (const key of keys) if (isHarmful || !this.#logged.has(key)) this.#logged.set(key, { isHarmful });
+  }
+}
+
+function retiresColumn(event: QueryEvent, server: LoggingServer): boolean {
+  try {
+    return parseEvent(event, server).some(
+      (statement) => statement.kind === "alterTable" && statement.changes.flatMap(retiredBy).length > 0,
+    );
+  } catch (error) {
+    if (isCodedError(error)) return true;
+    throw error;
+  }
+}
