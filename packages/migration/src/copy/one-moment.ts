@@ -8,7 +8,7 @@ import { dmErrors } from "../errors.ts";
 import type { CopyRun, CopyTable } from "./copy-run.ts";
 import { outOfMoment, outsideLargest, type TableName } from "./core/snapshot-groups.ts";
 import { storageIds } from "./core/storage-ids.ts";
-import type { SourceTable } from "./source.ts";
+import { countMoves, type SourceTable } from "./source.ts";
 import { unloggedWrites } from "./unlogged-writes.ts";
 
 /** What the source shows of the places of its rows, to be compared with a later look. */
@@ -16,12 +16,6 @@ export interface Storage {
   /** Null if the account may not see them. */
   readonly idsOf: ((table: TableName) => string) | null;
   readonly moves: string;
-}
-
-/** How many statements the whole server has begun that can move rows to another name. */
-export async function countMoves(connection: Connection, signal: AbortSignal): Promise<string> {
-  const counters = "SHOW GLOBAL STATUS WHERE Variable_name IN ('Com_alter_table', 'Com_rename_table')";
-  return (await connection.query(counters, signal)).rows.join();
 }
 
 export async function readStorage(connection: Connection, signal: AbortSignal): Promise<Storage> {

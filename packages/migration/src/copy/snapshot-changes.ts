@@ -2,8 +2,9 @@
  * A snapshot holds rows, not names. If a table, a partition or a column gives up its name before it is read, the read shows whatever has
  * the name by then, without an error, and replication would repeat the change.
  */
-import { isCodedError, Semaphore } from "@skein/base";
+import { isCodedError, Semaphore, type World } from "@skein/base";
 import { type Connection, comparePositions, type Position, type QueryEvent } from "@skein/mysql";
+import type { SubtaskConfig } from "../config/subtask-config.ts";
 import { endpointOf } from "../endpoint.ts";
 import { isServerFault } from "../errors.ts";
 import { retiredBy } from "../shard/core/change.ts";
@@ -12,19 +13,22 @@ import { foldedKeyOf } from "../sync/core/table-key.ts";
 import { concernedNames } from "../sync/core/written-statement.ts";
 import { LogHistory } from "../sync/log-history.ts";
 import { commentVersion } from "../sync/server-defaults.ts";
-import type { CopyRun } from "./copy-run.ts";
-import { countMoves } from "./one-moment.ts";
-import { endOfLog, readDefinition, type SourceDefinition } from "./source.ts";
+import { countMoves, endOfLog, readDefinition, type SourceDefinition } from "./source.ts";
+
+interface Run {
+  readonly world: World;
+  readonly config: SubtaskConfig;
+}
 
 export class SnapshotChanges {
-  readonly #run: CopyRun;
+  readonly #run: Run;
   readonly #movesBefore: string;
   readonly #turn = new Semaphore(1);
   readonly #logged = new Map<string, { isHarmful: boolean }>();
   #readUpTo: Position;
 
   /** `movesBefore` is from `countMoves`, before the snapshot was opened. */
-  constructor(run: CopyRun, position: Position, movesBefore: string) {
+  constructor(run: Run, position: Position, movesBefore: string) {
     this.#run = run;
     this.#readUpTo = position;
     this.#movesBefore = movesBefore;

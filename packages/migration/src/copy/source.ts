@@ -121,6 +121,12 @@ export async function endOfLog(connection: Connection, signal?: AbortSignal): Pr
   }
 }
 
+/** How many statements the whole server has begun that can move rows to another name. */
+export async function countMoves(connection: Connection, signal: AbortSignal): Promise<string> {
+  const counters = "SHOW GLOBAL STATUS WHERE Variable_name IN ('Com_alter_table', 'Com_rename_table')";
+  return (await connection.query(counters, signal)).rows.join();
+}
+
 /** Whether it is the only position of a source without a binlog. A copy or a dump can do with that; replication cannot. */
 export function isUnlogged({ file }: Position): boolean {
   return file === "";
