@@ -51,7 +51,7 @@ async function kindOf(
     if (later.kind === "rows") kind = evidence.ofRows(later.table);
     else if (later.kind === "query" && later.role === "statement") {
       const outline = outlineEvent(later, options);
-      kind = outline === null ? null : evidence.ofStatement(outline, later.schema);
+      kind = evidence.ofNewView(later.sql, later.schema) ?? (outline && evidence.ofStatement(outline, later.schema));
     }
     if (kind !== null) return kind;
   }

@@ -54,6 +54,8 @@ function isFoundAgain(place: PlaceName, later: readonly Rename[]): boolean {
   return next !== undefined && is(next.from);
 }
 
+const newView = /^CREATE (?:OR REPLACE )?ALGORITHM=.*? SQL SECURITY \w+ VIEW (?:`((?:[^`]|``)+)`\.)?`((?:[^`]|``)+)`/;
+
 /** Examines later uses of both names. The first conclusive one decides. */
 export class RenameEvidence {
   readonly #rename: Rename;
@@ -65,7 +67,8 @@ export class RenameEvidence {
     this.#rename = rename;
     this.#telling = new Set([keyOfPlace(rename.from)]);
     // In RENAME TABLE a TO b, b TO c nothing is b afterwards.
-    if (!all.some(({ from }) => keyOfPlace(from) === keyOfPlace(rename.to))) this.#telling.add(keyOfPlace(rename.to));
+    if (!all.slice(all.indexOf(rename) + 1).some(({ from }) => keyOfPlace(from) === keyOfPlace(rename.to)))
+      this.#telling.add(keyOfPlace(rename.to));
   }
 
   /** Null if they are inconclusive. */
@@ -90,6 +93,13 @@ export class RenameEvidence {
       if (kind !== null) return kind;
     }
     return null;
+  }
+
+  /** A new view shows that no table had its name. MariaDB logs the statement in a form of its own. */
+  ofNewView(sql: string, defaultSchema: string): RenameKind | null {
+    const [, schema, name] = newView.exec(sql) ?? [];
+    const unquoted = (text: string) => text.replaceAll("``", "`");
+    return name === undefined ? null : this.#tell(keyOf(schema === undefined ? defaultSchema : unquoted(schema), unquoted(name)), false);
   }
 
   /** At the end of the binlog, decides from the tables that existed when the scan started. */
