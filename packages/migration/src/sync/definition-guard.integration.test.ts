@@ -529,3 +529,15 @@ test("leftover and unknown options are copied, and another order of unique keys 
   ]);
   expect(JSON.stringify(await target.sql("SHOW CREATE TABLE d.o"))).toContain("`tone`='low'");
 });
+
+test("a new row does not inherit the target's own values from a deleted row with its key", async () => {
+  const config = await prepare(source, target, {
+    copied: "CREATE TABLE t (id INT PRIMARY KEY, v INT, kept INT); INSERT t VALUES (1, 1, 7), (2, 2, 8)",
+    logged: "ALTER TABLE t DROP kept; BEGIN; DELETE FROM t WHERE id = 1; INSERT t VALUES (1, 5); UPDATE t SET v = v + 1; COMMIT",
+  });
+  await catchUp({ ...config, filters: [filter("t", "drop column")] });
+  expect(await target.sql("SELECT v, kept FROM d.t ORDER BY id")).toEqual([
+    { v: "6", kept: null },
+    { v: "3", kept: "8" },
+  ]);
+});

@@ -252,10 +252,10 @@ export class NetChanges {
     const entries = this.#table(plan, isSafe);
     const entry = entries.get(key);
     if (entry === undefined) entries.set(key, { before: null, after: { row, plan }, image: row, plan });
-    else if (!isOtherShards(entry, plan)) entry.after = { row, plan };
+    else if (!isOtherShards(entry, plan) && !wouldInherit(entry, plan)) entry.after = { row, plan };
     else {
-      // Merging the two would lose a row without the target ever seeing the duplicate.
-      this.#hasSharedKeys = true;
+      // Merging the rows of two shards would lose one without the target ever seeing the duplicate.
+      this.#hasSharedKeys ||= isOtherShards(entry, plan);
       this.#ordered.add(plan.target);
       this.#serial.push({ plan, before: null, after: row, isSafe });
     }
@@ -272,6 +272,11 @@ export class NetChanges {
 
 function isOtherShards({ after }: Entry, plan: TablePlan): boolean {
   return after !== null && after.plan !== plan && after.plan.sourceKey !== plan.sourceKey;
+}
+
+/** A delete and an insert become an update, which would leave the old row's values in columns that only the target has. */
+function wouldInherit({ before, after }: Entry, { isWhole }: TablePlan): boolean {
+  return !isWhole && before !== null && after === null;
 }
 
 function hidesNumber({ before, after, image, plan }: Entry, next: Entry["after"]): boolean {
