@@ -10,7 +10,7 @@ import {
   type TableDefinition,
   type TableMap,
 } from "@skein/mysql";
-import { type Router, withSourceKeys } from "../filter/core/router.ts";
+import { type Router, withoutExtracted, withSourceKeys } from "../filter/core/router.ts";
 import type { Member, TableRef } from "../shard/core/group.ts";
 import { signatureOf, structureOf } from "../shard/core/structure.ts";
 import { tableText } from "../target/core/shown-table.ts";
@@ -159,9 +159,7 @@ export class PastStructures {
     const route = this.#options.router.route(schema, table);
     const target = await this.#options.targets.get(route.schema, route.table, signal);
     if (target === null) return null;
-    const added = new Set(route.extracted.map(({ column }) => column.toLowerCase()));
-    const columns = target.columns.filter(({ name }) => !added.has(name.toLowerCase()));
-    const own = { ...target, schema, name: table, columns };
+    const own = { ...withoutExtracted(target, route), schema, name: table };
     return this.#hasMovedChecks ? withJsonChecks(own) : own;
   }
 

@@ -13,7 +13,7 @@ import {
   type TrackedChange,
   withDefaultSchema,
 } from "@skein/mysql";
-import { type Router, withSourceKeys } from "../filter/core/router.ts";
+import { type Router, withoutExtracted, withSourceKeys } from "../filter/core/router.ts";
 import type { Target } from "../target/target.ts";
 import { nullWhenClosed } from "../target/target-errors.ts";
 import { defaultValue } from "./core/column-defaults.ts";
@@ -139,14 +139,7 @@ export class ReadBack {
     const { router, tables } = this.#options;
     const route = router.route(schema, name);
     const target = await tables.targetDefinition(route.schema, route.table, signal).catch(nullWhenClosed);
-    if (target === null) return null;
-    const added = new Set(route.extracted.map(({ column }) => column.toLowerCase()));
-    return {
-      ...target,
-      schema,
-      name,
-      columns: target.columns.filter((column) => !added.has(column.name.toLowerCase())),
-    };
+    return target && { ...withoutExtracted(target, route), schema, name };
   }
 
   #withSourceKeys(table: TableDefinition): TableDefinition {

@@ -127,3 +127,10 @@ export function withRoutedKeys(table: TableDefinition, router: Router): TableDef
   });
   return { ...table, foreignKeys };
 }
+
+/** A target's table without the columns that the route adds, also in its keys. */
+export function withoutExtracted(table: TableDefinition, { extracted }: Route): TableDefinition {
+  const isOwn = (name: string | null) => extracted.every(({ column }) => column.toLowerCase() !== name?.toLowerCase());
+  const indexes = table.indexes.map((index) => ({ ...index, parts: index.parts.filter(({ column }) => isOwn(column)) }));
+  return { ...table, columns: table.columns.filter(({ name }) => isOwn(name)), indexes: indexes.filter(({ parts }) => parts.length > 0) };
+}

@@ -96,7 +96,10 @@ export function roughCondition({ plan, rows }: RemovalList): ByteString {
   const all = rows.map(({ row }) => row);
   const sample = all.slice(0, sampleRows);
   const variety = (column: PlanColumn) => new Set(sample.map((row) => valueOf(column, row))).size;
-  return anyOf([plan.columns.reduce((best, column) => (variety(column) > variety(best) ? column : best))], all, []);
+  const telling = plan.columns.reduce((best, column) => (variety(column) > variety(best) ? column : best));
+  // `isWholeList` sees no extracted columns, so it would take another shard's equal rows for these.
+  const compared = plan.columns.filter((column) => column === telling || column.sourceIndex < 0);
+  return anyOf(compared, all, []);
 }
 
 /** Whether a column has a different value in every row of a sample. */
