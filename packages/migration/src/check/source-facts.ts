@@ -18,6 +18,8 @@ import { createTableFilter } from "../filter/core/table-filter.ts";
 import { type Grants, parseGrants } from "./core/grants.ts";
 
 const structuresAtOnce = 32;
+const tableNamesSql =
+  "SELECT TABLE_SCHEMA, TABLE_NAME FROM information_schema.TABLES WHERE TABLE_TYPE IN ('BASE TABLE', 'SYSTEM VERSIONED') ORDER BY TABLE_SCHEMA, TABLE_NAME";
 
 export interface Source {
   readonly subtask: SubtaskConfig;
@@ -51,10 +53,7 @@ export async function open(world: World, config: DbConfig, scope: "upstream" | "
 export async function readSource(subtask: SubtaskConfig, connection: Connection, signal: AbortSignal): Promise<Source> {
   const filter = createTableFilter(subtask.blockAllowList, { caseSensitive: subtask.caseSensitive });
   const online = subtask.onlineDdl ? createOnlineTables(subtask.shadowTableRules, subtask.trashTableRules) : null;
-  const { rows } = await connection.query(
-    "SELECT TABLE_SCHEMA, TABLE_NAME FROM information_schema.TABLES WHERE TABLE_TYPE IN ('BASE TABLE', 'SYSTEM VERSIONED') ORDER BY TABLE_SCHEMA, TABLE_NAME",
-    signal,
-  );
+  const { rows } = await connection.query(tableNamesSql, signal);
   const shadowTables: string[] = [];
   const names: { readonly schema: string; readonly table: string }[] = [];
   for (const [schema, table] of rows as [string, string][]) {
@@ -74,8 +73,16 @@ export async function readSource(subtask: SubtaskConfig, connection: Connection,
       seen.set(key, quoteTable(schema, table));
     }
   }
-  const tables = await readTables(connection, names, signal);
+  const tables = await withoutDropped(await readTables(connection, names, signal), connection, signal);
   return { subtask, connection, tables, shadowTables, grants: await readGrants(connection, signal) };
+}
+
+/** Applications drop tables during the checks. Only one that is still listed and cannot be read is a problem. */
+async function withoutDropped(tables: SourceTable[], connection: Connection, signal: AbortSignal): Promise<SourceTable[]> {
+  if (tables.every(({ definition }) => definition !== null)) return tables;
+  const { rows } = await connection.query(tableNamesSql, signal);
+  const listed = new Set(rows.map(([schema, table]) => quoteTable(schema ?? "", table ?? "")));
+  return tables.filter(({ schema, table, definition }) => definition !== null || listed.has(quoteTable(schema, table)));
 }
 
 /** Describes the entries of lists, the routes and the filters that select nothing that the account can see. */
