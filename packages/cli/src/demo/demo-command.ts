@@ -70,6 +70,9 @@ async function runDemo(context: CommandContext, { kind, rows, seconds, keep, fol
   screen.say(`starting a MariaDB source and ${kind.description}`);
   await using source = await startDemoMariadb(world, join(folder, "source"), signal);
   await using target = await kind.start(world, join(folder, "target"), signal);
+  // They join while the rows are generated.
+  await using cluster = await startCluster(world, folder, { workers: 2 });
+  screen.say("starting dm-master and two dm-workers");
 
   const tables = demoTables(rows, kind.hasGeometry);
   screen.say(`generating ${grouped(rows)} rows in ${tables.length} tables of ${demoSchemas.length} schemas on the source`);
@@ -77,8 +80,6 @@ async function runDemo(context: CommandContext, { kind, rows, seconds, keep, fol
   await generate(source, tables, signal);
   screen.say(`generated in ${since(generateMs).toFixed(1)} s`);
 
-  await using cluster = await startCluster(world, folder, { workers: 2 });
-  screen.say("starting dm-master and two dm-workers");
   try {
     await writeConfigs(world, folder, source, target);
     await untilReady(world, cluster, signal);
