@@ -1,6 +1,6 @@
 /**
  * A dump reads its tables by name, long after its snapshot. A table that it has read is locked against DDL until the end, so a statement
- * that is logged in between came before the read: the files have its effect, and replication would repeat it.
+ * that is logged in between came before the read: the files may have its effect, and replication would repeat it.
  */
 import { isCodedError, type World } from "@skein/base";
 import { type AlterChange, type Connection, comparePositions, type Position, type QueryEvent, quoteTable } from "@skein/mysql";
@@ -12,7 +12,7 @@ import { foldedKeyOf } from "../sync/core/table-key.ts";
 import { concernedNames, type PlaceName } from "../sync/core/written-statement.ts";
 import { LogHistory } from "../sync/log-history.ts";
 import { commentVersion } from "../sync/server-defaults.ts";
-import type { SourceTable } from "./source.ts";
+import type { SourceDefinition, SourceTable } from "./source.ts";
 
 interface Dumped {
   readonly tables: readonly SourceTable[];
@@ -21,6 +21,14 @@ interface Dumped {
   readonly start: Position;
   /** Read while the snapshot is still open. */
   readonly end: Position;
+}
+
+/** The snapshot's as long as the table still has its columns, so that replication can add what came later. Throws 32001. */
+export function definitionToDump(atSnapshot: SourceDefinition, present: SourceDefinition): SourceDefinition {
+  if (present.definition.engine !== atSnapshot.definition.engine) throw changedDuringDump(present.definition, "moved to another engine");
+  const columnsOf = ({ definition }: SourceDefinition) => definition.columns.map(({ name, type }) => JSON.stringify([name, type]));
+  const kept = new Set(columnsOf(present));
+  return columnsOf(atSnapshot).every((column) => kept.has(column)) ? atSnapshot : present;
 }
 
 /** Throws 32001. */
@@ -49,8 +57,7 @@ export async function refuseChangedTables(
     }
     if (outline?.what !== "alter table" && outline?.what !== "rename table") continue;
     const changed = concernedNames(outline, event.schema).find(({ schema, name }) => dumped.has(foldedKeyOf(schema, name)));
-    if (changed !== undefined && !isRepeatable(event, server, written.has(foldedKeyOf(changed.schema, changed.name))))
-      throw changedDuringDump(changed, "renamed or altered");
+    if (changed !== undefined && !isRepeatable(event, server)) throw changedDuringDump(changed, "renamed or altered");
   }
 }
 
@@ -73,9 +80,8 @@ const harmlessChanges: ReadonlySet<AlterChange["kind"]> = new Set([
   "options",
 ]);
 
-/** Rows that were logged before a new column do not fit the dump's definition. */
-function isRepeatable(event: QueryEvent, server: LoggingServer, wasWritten: boolean): boolean {
-  const keepsValues = ({ kind }: AlterChange) => harmlessChanges.has(kind) && !(wasWritten && kind === "addColumn");
+function isRepeatable(event: QueryEvent, server: LoggingServer): boolean {
+  const keepsValues = ({ kind }: AlterChange) => harmlessChanges.has(kind);
   try {
     return parseEvent(event, server).every((statement) => statement.kind === "alterTable" && statement.changes.every(keepsValues));
   } catch (error) {

@@ -4,6 +4,7 @@ import { openConnection } from "@skein/mysql";
 import { type DatabaseServer, startMariadb, startMysql } from "@skein/servers";
 import { afterAll, beforeAll, describe, expect, test } from "vitest";
 import type { SubtaskConfig } from "../config/subtask-config.ts";
+import { catchUp } from "../sync/testing/history.ts";
 import { loadCopyState } from "./copy-store.ts";
 import { createDumpUnit } from "./dump-unit.ts";
 import { createLoadUnit } from "./load-unit.ts";
@@ -116,10 +117,27 @@ describe.each([
     const comment = async () => void (await source.sql("ALTER TABLE w.a COMMENT 'drop it'"));
     await using harmless = createDumpUnit(world, config({ mode: "dump" }, "-T w.a"), comment);
     await harmless.run(never);
-    const widen = async () => void (await source.sql("INSERT w.a VALUES (1); ALTER TABLE w.a ADD b INT"));
-    await using widened = createDumpUnit(world, config({ mode: "dump" }, "-T w.a"), widen);
-    await expect(widened.run(never)).rejects.toMatchObject({ code: 32001 });
+    const move = async () => void (await source.sql("ALTER TABLE w.a ENGINE = MyISAM"));
+    await using moved = createDumpUnit(world, config({ mode: "dump" }, "-T w.a"), move);
+    await expect(moved.run(never)).rejects.toMatchObject({ code: 32001, detail: expect.stringContaining("another engine") });
     await source.sql("DROP DATABASE w");
+  });
+
+  test("leave to replication what was added to a table between the snapshot and its turn", async () => {
+    await source.sql("CREATE DATABASE w; CREATE TABLE w.a (a INT, v INT); INSERT w.a VALUES (1, 1)");
+    // MySQL refuses to read a table that has a newer stored column than the snapshot.
+    const column = source.family === "mysql" ? "b INT AS (a + 1)" : "b INT DEFAULT 7";
+    const later = `INSERT w.a VALUES (2, 2); ALTER TABLE w.a ADD ${column}; CREATE INDEX k ON w.a (a); INSERT w.a (a) VALUES (3)`;
+    await using dump = createDumpUnit(world, config({ mode: "dump" }, "-T w.a"), async () => void (await source.sql(later)));
+    await dump.run(never);
+    await target.sql("DROP DATABASE IF EXISTS dm_meta");
+    await loadAll();
+    expect(await target.sql("SELECT * FROM w.a")).toEqual([{ a: "1", v: "1" }]);
+    const task = config({ mode: "load&sync" });
+    await using connection = await openConnection(world, endpoint(target), { mode: "bytes" });
+    await catchUp(task, world, await loadCopyState(connection, task, source.family));
+    expect(await rowsOf(target, "w.a")).toEqual(await rowsOf(source, "w.a"));
+    for (const server of [source, target]) await server.sql("DROP DATABASE w; DROP DATABASE skein_mark");
   });
 
   test.each([

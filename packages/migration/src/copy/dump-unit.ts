@@ -19,10 +19,11 @@ import { createRowEncoder } from "./core/encode-rows.ts";
 import { argumentsOf, askedTables, type DumperArguments } from "./core/extra-args.ts";
 import { etaSeconds, openTotal, RateMeter } from "./core/rate.ts";
 import { ignoresSnapshots } from "./core/row-rules.ts";
-import { refuseChangedTables } from "./dump-changes.ts";
+import { definitionToDump, refuseChangedTables } from "./dump-changes.ts";
 import type { DumpFolder, DumpWriter } from "./dump-folder.ts";
 import { exactFloatDefaults } from "./float-defaults.ts";
 import { openDumpFolder } from "./open-dump-folder.ts";
+import { readDefinitions } from "./read-definitions.ts";
 import { type RowCondition, readRowCondition, streamWhere } from "./row-condition.ts";
 import { openSnapshot, type Snapshot } from "./snapshot.ts";
 import {
@@ -33,6 +34,7 @@ import {
   readDefinition,
   readSchema,
   referenceSystems,
+  type SourceDefinition,
   type SourceTable,
   sourceTable,
 } from "./source.ts";
@@ -55,6 +57,8 @@ class DumpUnit implements Unit {
   readonly #cut = new AbortController();
   #ended: Promise<void> = Promise.resolve();
   #tables: readonly SourceTable[] = [];
+  /** As of the snapshot. */
+  #definitions = new Map<SourceTable, SourceDefinition | null>();
   readonly #missed = new Set<string>();
   #hasOtherEngines = false;
   #completed = 0;
@@ -156,7 +160,7 @@ class DumpUnit implements Unit {
     await folder.write("metadata", `${metadata}${dataSummary((await folder.list()) ?? new Map())}\n`);
   }
 
-  /** The snapshot's lock waits for running statements, which may create tables that the list lacks. */
+  /** The snapshot's lock waits for running statements, which may alter tables or create some that the list lacks. */
   async #openSnapshot(control: Connection, filter: TableFilter, asked: DumperArguments, signal: AbortSignal): Promise<Snapshot> {
     const list = async (withEstimates: boolean) =>
       (await listTables(control, signal, { withEstimates })).filter(({ schema, table }) => filter.tableAllowed(schema, table));
@@ -164,13 +168,18 @@ class DumpUnit implements Unit {
     for (let tries = 1; tries <= snapshotTriesMax; tries++) {
       this.#tables = await list(true);
       const listed = new Set(this.#tables.map(({ schema, table }) => sourceTable(schema, table)));
+      const before = await readDefinitions(this.#tables, control, signal);
       await using opening = new AsyncDisposableStack();
       const snapshot = opening.use(await openSnapshot(this.#world, this.#config, { ...options, tables: this.#tables }, signal));
       if ((await list(false)).some(({ schema, table }) => !listed.has(sourceTable(schema, table)))) continue;
+      this.#definitions = await readDefinitions(this.#tables, control, signal);
+      if (this.#definitions.entries().some(([table, after]) => after !== null && after.text !== before.get(table)?.text)) continue;
       opening.move();
       return snapshot;
     }
-    throw dmErrors.dumpRun(["the source keeps creating tables; resume the task when that has ended, or exclude short-lived tables"]);
+    throw dmErrors.dumpRun([
+      "the source keeps creating or altering tables; resume the task when that has ended, or exclude short-lived tables",
+    ]);
   }
 
   /** Undefined if the source has no binlog or the account may not read it: a dump needs neither. */
@@ -189,17 +198,19 @@ class DumpUnit implements Unit {
   async #dumpTable(
     connection: Connection,
     folder: DumpFolder,
-    { schema, table, kind }: SourceTable,
+    listed: SourceTable,
     asked: DumperArguments,
     where: RowCondition | null,
     signal: AbortSignal,
   ): Promise<void> {
     const { clock } = this.#world;
-    const source = await readDefinition(connection, schema, table, signal);
-    if (source === null) {
+    const { schema, table, kind } = listed;
+    const present = await readDefinition(connection, schema, table, signal);
+    if (present === null) {
       this.#missed.add(foldedKeyOf(schema, table));
       return;
     }
+    const source = definitionToDump(this.#definitions.get(listed) ?? present, present);
     const exact = withFloatDefaults(source.create, await exactFloatDefaults(connection, source.definition, signal));
     const create = withReferenceSystems(exact, await referenceSystems(connection, source, signal));
     await folder.write(dumpFileName({ kind: "table", schema, table }), `${fileHead}SET FOREIGN_KEY_CHECKS=0;\n${create};\n`);

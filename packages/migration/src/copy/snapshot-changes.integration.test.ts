@@ -55,6 +55,10 @@ describe.each([
     });
   });
 
+  test("a table is copied again if it got an engine without snapshots", async () => {
+    expect(await migrate("all", "ALTER TABLE z ENGINE = MyISAM; INSERT z VALUES (8, 0, 0); DELETE FROM z WHERE id = 7")).toBe(4);
+  });
+
   test("a new column or default does not restart the copy", async () => {
     expect(await migrate("all", "ALTER TABLE z ADD n INT AS (v + 1); ALTER TABLE y ALTER v SET DEFAULT 1")).toBe(3);
   });

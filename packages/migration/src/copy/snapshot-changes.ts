@@ -36,7 +36,10 @@ export class SnapshotChanges {
 
   /** Whether a read of the table may no longer show the snapshot's values. New columns and indexes do no harm. */
   async hasChanged({ definition, text }: SourceDefinition, connection: Connection, signal: AbortSignal): Promise<boolean> {
-    const isAltered = (await readDefinition(connection, definition.schema, definition.name, signal))?.text !== text;
+    const present = await readDefinition(connection, definition.schema, definition.name, signal);
+    // InnoDB refuses to read a table that was rebuilt since the snapshot. Other engines show their newest rows.
+    if (present === null || present.definition.engine !== definition.engine) return true;
+    const isAltered = present.text !== text;
     // The binlog is large, so it needs a reason to be read. A slow exchange of a partition may have been counted before the snapshot.
     if (!isAltered && !/\bPARTITION BY\b/.test(text) && (await countMoves(connection, signal)) === this.#movesBefore) return false;
     await this.#readLog(connection, signal).catch((error: unknown) => {

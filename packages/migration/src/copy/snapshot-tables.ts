@@ -16,18 +16,17 @@ import { isLoggedInPart } from "./core/row-image.ts";
 import { ignoresSnapshots, needsOneMoment } from "./core/row-rules.ts";
 import { outOfMoment, sharedSnapshots, snapshotGroups, type TableFacts } from "./core/snapshot-groups.ts";
 import { isRead } from "./core/table-state.ts";
+import { readDefinitions } from "./read-definitions.ts";
 import { SharedSnapshot } from "./shared-snapshot.ts";
 import { openLocked, openSnapshot } from "./snapshot.ts";
 import { SnapshotChanges } from "./snapshot-changes.ts";
-import { countMoves, leanestRowImage, logsEveryCascade, openSource, readDefinition, type SourceDefinition } from "./source.ts";
+import { countMoves, leanestRowImage, logsEveryCascade, openSource, type SourceDefinition } from "./source.ts";
 import { type Admission, sourceWork } from "./source-link.ts";
 import { targetKey } from "./structures.ts";
 import { clearTable } from "./table-place.ts";
 
 /** Limit for the small groups that share a snapshot. */
 const sharedBytesMax = 256 * 1024 * 1024;
-/** Definition queries in flight. */
-const askedAhead = 50;
 
 /** Tables that are to be read in one snapshot. */
 export interface SnapshotPlan {
@@ -191,19 +190,4 @@ function factsOf({ schema, table, bytesEstimate, row }: CopyTable, { definition 
     isAlone: needsOneMoment(definition, chunkKey(definition) !== null),
     carriedFrom: keys.map(({ referencedSchema, referencedTable }) => ({ schema: referencedSchema ?? schema, table: referencedTable })),
   };
-}
-
-async function readDefinitions(
-  tables: readonly CopyTable[],
-  connection: Connection,
-  signal: AbortSignal,
-): Promise<Map<CopyTable, SourceDefinition | null>> {
-  const found = new Map<CopyTable, SourceDefinition | null>();
-  for (let from = 0; from < tables.length; from += askedAhead) {
-    const some = tables.slice(from, from + askedAhead);
-    const read = some.map((one) => readDefinition(connection, one.schema, one.table, signal));
-    const definitions = await sourceWork(() => Promise.all(read), signal);
-    for (const [index, table] of some.entries()) found.set(table, definitions[index] ?? null);
-  }
-  return found;
 }
