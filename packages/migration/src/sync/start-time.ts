@@ -49,26 +49,54 @@ export async function positionAtTime(
   while (low < high) {
     const middle = Math.ceil((low + high) / 2);
     const first = await firstTimestamp(files[middle] as string);
-    if (first !== null && first <= seconds) low = middle;
+    if (first !== null && first < seconds) low = middle;
     else high = middle - 1;
   }
   const first = files[0] === undefined ? null : await firstTimestamp(files[0]);
   const isEarliest = low === 0 && first !== null && first > seconds;
-  let boundary = headOf(files[low] ?? "");
-  for await (const events of read(boundary)) {
-    for (const event of events) {
-      const isHead = event.kind === "format" || event.kind === "rotate" || event.kind === "previousGtids";
-      if (loggedSeconds(event) >= seconds && !isHead) return { position: boundary, isEarliest };
-      if (event.endsTransaction || event.kind === "previousGtids") boundary = event.end;
-    }
+  // A file's own time is when the statement began that filled the one before, which may therefore have later commits.
+  for (let earlier = low - 1; earlier >= 0; earlier--) {
+    const { position, hasOlder } = await firstSince(seconds, headOf(files[earlier] as string), read, files[earlier + 1]);
+    if (position !== null) low = earlier;
+    if (hasOlder) break;
   }
-  throw dmErrors.startTimeTooLate([startTime]);
+  const { position } = await firstSince(seconds, headOf(files[low] ?? ""), read);
+  if (position === null) throw dmErrors.startTimeTooLate([startTime]);
+  return { position, isEarliest };
 }
 
-/** MySQL stamps events with the start of their statement, and only the GTID event tells when a long one committed. */
+/** Where the first transaction begins that is not older, if one comes before `endFile`, and whether older ones were passed. */
+async function firstSince(
+  seconds: number,
+  start: Position,
+  read: (start: Position) => AsyncIterable<readonly BinlogEvent[]>,
+  endFile?: string,
+): Promise<{ readonly position: Position | null; readonly hasOlder: boolean }> {
+  let boundary = start;
+  let hasOlder = false;
+  let hasCommitTime = false;
+  for await (const events of read(start)) {
+    for (const event of events) {
+      if (event.end.file === endFile) return { position: null, hasOlder };
+      const isHead = event.kind === "format" || event.kind === "rotate" || event.kind === "previousGtids";
+      const counts = event.kind === "gtid" || !(isHead || hasCommitTime);
+      if (counts && loggedSeconds(event) >= seconds) return { position: boundary, hasOlder };
+      if (event.kind === "gtid") hasCommitTime = committedSeconds(event) > 0;
+      if (event.endsTransaction || event.kind === "previousGtids") boundary = event.end;
+      hasOlder ||= event.kind === "gtid" || event.kind === "query";
+    }
+  }
+  return { position: null, hasOlder };
+}
+
+/** Events have the time at which their statement began, or one that the session has set. MySQL's GTID event also has the commit's. */
 export function loggedSeconds(event: BinlogEvent): number {
-  const committedUs = event.kind === "gtid" ? event.originalCommitTimestampUs : null;
-  return Math.max(event.timestamp, Number((committedUs ?? 0n) / 1_000_000n));
+  return committedSeconds(event) || event.timestamp;
+}
+
+/** 0 if the event does not tell. */
+function committedSeconds(event: BinlogEvent): number {
+  return event.kind === "gtid" ? Number((event.originalCommitTimestampUs ?? 0n) / 1_000_000n) : 0;
 }
 
 function headOf(file: string): Position {
