@@ -57,7 +57,7 @@ export interface CheckOptions {
 
 const checkTimeMsMax = 30 * 60_000;
 const positionTimeMsMax = 15_000;
-/** To look a time up, one binlog file is read through. */
+/** To look a time up, two binlog files are read through. */
 const startTimeMsMax = 5 * 60_000;
 
 /**
@@ -401,7 +401,7 @@ async function dumpPrivilegeProblems(source: Source, signal: AbortSignal): Promi
   const problems = seesSchemas
     ? []
     : warn(
-        "without SELECT on *.*, databases that the account cannot see are not copied; list them by name in `do-dbs` to have them checked",
+        "without SELECT on *.*, databases that the account cannot see are not copied or compared, though their changes are replicated; list them by name in `do-dbs` to have them checked",
       );
   if (subtask.mode === "full" && consistency === null && lackingForCopy(grants, { ...facts, consistency: "auto", isDump: true }).length > 0)
     problems.push(...warn("without RELOAD or LOCK TABLES the copy is not a snapshot, so the source must not be written to meanwhile"));
@@ -409,7 +409,7 @@ async function dumpPrivilegeProblems(source: Source, signal: AbortSignal): Promi
   const isEachNamed = areListed(doTables.map(({ table }) => table));
   const named = new Set(isEachNamed ? tables.map(({ schema }) => schema) : []);
   for (const schema of (await unreadableSchemas(source, signal)).filter((each) => !named.has(each)))
-    problems.push(...warn(`without SELECT on \`${schema}\`.*, tables that the account cannot see are not copied`));
+    problems.push(...warn(`without SELECT on \`${schema}\`.*, tables that the account cannot see are not copied or compared`));
   return problems;
 }
 
