@@ -39,6 +39,7 @@ import type { PlaceName } from "./core/written-statement.ts";
 import type { RowWarnings } from "./row-warnings.ts";
 import type { NameFolding } from "./server-defaults.ts";
 import type { Tables } from "./tables.ts";
+import { warnOfUnloggedTables } from "./unlogged-tables.ts";
 import { watchTarget } from "./watch-target.ts";
 
 export interface Replication {
@@ -284,6 +285,8 @@ export class DefinitionGuard {
       const mark = this.#marked.get(key);
       read.push({ place, mark, shown: tables.isWanted(place.schema, place.name) ? await showTable(source, place, signal) : null });
     }
+    const present = read.flatMap(({ place, shown }) => (shown === null ? [] : place));
+    await warnOfUnloggedTables(source, present, this.#rowWarnings, signal);
     const withSchemas = this.#schemasMark !== null || (withWarned && this.#schemaWarnings.length > 0);
     const schemas = !withSchemas ? null : isSharded ? [] : await readRoutedSchemas(source, replication, target.metaSchema, signal, textOf);
     const hasCascades = await tables.hasLoggedCascades(source, signal);
