@@ -354,6 +354,14 @@ describe.each(families)("%s's binlog as a stream", (family, start) => {
     );
   });
 
+  test("a file's opening events come once, though partial rows make the stream connect again", async () => {
+    await server.sql("CREATE DATABASE lean; CREATE TABLE lean.t (id INT PRIMARY KEY, a INT, b INT); FLUSH BINARY LOGS");
+    await server.sql("SET binlog_row_image = MINIMAL; INSERT lean.t (id) VALUES (1); UPDATE lean.t SET a = 1");
+    const events = await collect({ start: { file: (await here()).file, offset: 4, gtidSet: null } });
+    const kinds = events.map(({ kind }) => kind).filter((kind) => /^(?:format|previousGtids|gtid|rows)$/.test(kind));
+    expect(kinds).toEqual(["format", "previousGtids", "gtid", "rows", "gtid", "rows"]);
+  });
+
   test("what the source refuses is a coded error", async () => {
     const { file } = await here();
     await expect(collect({ start: { file: "mysql-bin.999999", offset: 4, gtidSet: null } })).rejects.toMatchObject({

@@ -132,6 +132,7 @@ class Progress {
   /** Events to skip because an earlier connection delivered them. */
   #toSkip = 0;
   #gtid: string | null = null;
+  #hasDelivered = false;
   #isReconnected = false;
   #file: string;
 
@@ -143,7 +144,7 @@ class Progress {
 
   reconnect(): void {
     this.#toSkip = this.#since;
-    this.#isReconnected = true;
+    this.#isReconnected = this.#hasDelivered;
   }
 
   /** Whether a transaction is partly delivered. */
@@ -183,6 +184,7 @@ class Progress {
   }
 
   #note(event: BinlogEvent): void {
+    this.#hasDelivered = true;
     if (event.kind === "rotate") this.#file = event.nextFile;
     if (event.kind === "heartbeat") return;
     if (event.endsTransaction || (this.#since === 0 && isFrame(event))) {
@@ -216,7 +218,11 @@ async function* streamOnce(
     for (const packet of packets) {
       const event = decoder.decode(packet);
       if (isFar && decoder.position.file === restart.file && decoder.position.offset <= restart.offset) continue;
-      if (event.kind === "rows" && event.omittedColumns === "unknown" && options.withAnnotations !== true) throw new AnnotationsNeeded();
+      if (event.kind === "rows" && event.omittedColumns === "unknown" && options.withAnnotations !== true) {
+        // The next connection's opening events count as repeats.
+        if (batch.length > 0) yield batch;
+        throw new AnnotationsNeeded();
+      }
       // Left out, so that a transaction has the same events on every connection.
       if (packet[4] === eventType.annotateRows) continue;
       if (event.kind !== "payload") {
