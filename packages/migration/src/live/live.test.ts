@@ -39,7 +39,7 @@ test.each([
   ["mysql", `${uuid}:1-20`, `${uuid}:1-19`, true],
 ] as const)("%s at %s is past %s: %s", (flavor, position, end, expected) => {
   const of = (text: string) => ({ ...at(4), gtidSet: parseGtidSet(text, flavor) });
-  expect(isPast(of(position), of(end))).toBe(expected);
+  for (const isFirst of [true, false]) expect(isPast(of(position), of(end), isFirst)).toBe(expected);
 });
 
 test("the end time follows the backlog over all files, and there is none while it grows", () => {

@@ -21,11 +21,18 @@ export async function runUntil(options: ReplicationOptions, runner: UnitRunner, 
   if (until.by === "time") return runUntilTime(options, runner, text, signal);
   const order = new LogOrder(until.by);
   const isEnd = (position: Position) => (until.by === "gtid" || position.file !== "") && order.reaches(position, until.position);
-  const unit = await options.openMain({ gate: createGate(throttle, isEnd) });
+  let beganBefore = false;
+  const gate = createGate(throttle, (position) => {
+    const hasEnded = isEnd(position);
+    beganBefore ||= !hasEnded && position.gtidSet !== null;
+    return hasEnded;
+  });
+  const unit = await options.openMain({ gate });
   await runner.run(unit, signal);
   if (unit.flushed === null || !isEnd(unit.flushed)) throw streamEnded(config);
   const furthest = await withCopy(options, unit.flushed, signal);
-  if (isPast(furthest, until.position)) throw dmErrors.untilPassed([text, formatPosition(furthest)]);
+  const isFirst = beganBefore && order.reaches(unit.flushed, furthest);
+  if (isPast(furthest, until.position, isFirst)) throw dmErrors.untilPassed([text, formatPosition(furthest)]);
   await compareAtEnd(options, unit, unit.flushed, signal);
 }
 

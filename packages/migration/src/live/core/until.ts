@@ -45,8 +45,11 @@ export function withUntil(subtasks: readonly SubtaskConfig[], text: string): rea
   });
 }
 
-/** Whether `position` includes transactions after the end. A GTID set is passed once all its servers or domains have moved on. */
-export function isPast(position: Position, end: Position): boolean {
+/**
+ * Whether `position` includes transactions after the end. If it `isFirst` to reach a GTID set, some of the set's servers or domains may have
+ * had to move on for the last one to arrive.
+ */
+export function isPast(position: Position, end: Position, isFirst: boolean): boolean {
   if (end.gtidSet === null) return comparePositions(position, end) > 0;
   const { gtidSet } = position;
   const successor = (part: string) =>
@@ -55,5 +58,6 @@ export function isPast(position: Position, end: Position): boolean {
       .replace(/:[\d:-]*?(\d+)$/, ":$1")
       .replace(/\d+$/, (last) => String(BigInt(last) + 1n));
   const parts = end.gtidSet.toString().split(",");
-  return gtidSet !== null && !gtidSet.isEmpty && parts.every((part) => gtidSetHas(gtidSet, successor(part)));
+  const hasMovedOn = (part: string) => gtidSet !== null && !gtidSet.isEmpty && gtidSetHas(gtidSet, successor(part));
+  return isFirst ? parts.every(hasMovedOn) : parts.some(hasMovedOn);
 }
