@@ -98,7 +98,9 @@ export class ToolRuns {
     const { realTable } = online.classify(name);
     const [statement] = parsed();
     if (statement === undefined) return null;
-    const onReal = mapTables(statement, (of, table) => ({ schema: of, name: table === name ? realTable : table }));
+    // A source that ignores letter case logs names as they were typed.
+    const isShadow = (table: string) => table.toLowerCase() === name.toLowerCase();
+    const onReal = mapTables(statement, (of, table) => (isShadow(table) ? { schema, name: realTable } : { schema: of, name: table }));
     return online.guess(schema, name, printStatement(onReal, { dialect: flavor }));
   }
 }

@@ -204,7 +204,8 @@ export class OnlineDdl {
     return this.records.filter(({ isGuess, ghostSchema, ghostTable }) => {
       const { kind, realTable } = this.#tables.classify(ghostTable);
       const prefix = `pt_osc_${schema}_${realTable}`.replaceAll(/\W/g, "_").slice(0, triggerPrefixLengthMax);
-      return !isGuess && ghostSchema === schema && kind === "shadow" && trigger.replace(/_(?:ins|upd|del)$/, "") === prefix;
+      const isNamed = trigger.replace(/_(?:ins|upd|del)$/, "").toLowerCase() === prefix.toLowerCase();
+      return !isGuess && ghostSchema === schema && kind === "shadow" && isNamed;
     });
   }
 

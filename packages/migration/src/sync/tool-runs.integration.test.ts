@@ -1,0 +1,17 @@
+import { startMariadb } from "@skein/servers";
+import { expect, test } from "vitest";
+import { catchUp, prepare } from "./testing/history.ts";
+import { world } from "./testing/running-unit.ts";
+
+test("pt-online-schema-change may spell a table with capitals that the source ignores", async () => {
+  await using source = await startMariadb(world, { settings: { "lower-case-table-names": "1" } });
+  await using target = await startMariadb(world);
+  const config = await prepare(source, target, {
+    copied: "CREATE TABLE Items (id INT PRIMARY KEY); INSERT Items VALUES (1)",
+    logged: `CREATE TABLE _Items_new LIKE Items; ALTER TABLE D._Items_new ADD z INT DEFAULT 2;
+      CREATE TRIGGER pt_osc_D_Items_ins AFTER INSERT ON Items FOR EACH ROW REPLACE _Items_new (id) VALUES (NEW.id);
+      INSERT _Items_new (id) SELECT id FROM Items; RENAME TABLE Items TO _Items_old, _Items_new TO Items; DROP TABLE _Items_old`,
+  });
+  await catchUp(config);
+  expect(await target.sql("SELECT * FROM d.items")).toEqual([{ id: "1", z: "2" }]);
+});
