@@ -10,6 +10,7 @@ import { isCodedError } from "@skein/base";
 import {
   type DdlStatement,
   formatPosition,
+  lowerName,
   mapTables,
   outlineStatement,
   type Position,
@@ -132,7 +133,7 @@ export class ShardDdl {
     const { event, parse } = this.#logged;
     return parse(sql).flatMap((written) => {
       const qualified = withDefaultSchema(written, event.schema);
-      const lower = (schema: string, name: string) => ({ schema: schema.toLowerCase(), name: name.toLowerCase() });
+      const lower = (schema: string, name: string) => ({ schema: lowerName(schema), name: lowerName(name) });
       const statement = lowerCaseTableNames === 1 ? mapTables(qualified, lower) : qualified;
       const renames = statementRenames(statement).map(({ from, to }) => ({ from: refOf(from), to: refOf(to) }));
       if (renames.some(({ from }) => online?.isToolTable(from.schema, from.table))) online?.checkSwap(renames, excerpt(event.sql));

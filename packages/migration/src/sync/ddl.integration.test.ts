@@ -5,6 +5,7 @@ import { afterAll, beforeAll, describe, expect, test } from "vitest";
 import { emptyTableFilter } from "../config/subtask-config.ts";
 import { endpointOf } from "../endpoint.ts";
 import { testSubtask } from "../testing/subtask.ts";
+import { catchUp, prepare } from "./testing/history.ts";
 import { expectEqual, expectSameStructures, never, start, synced, world } from "./testing/running-unit.ts";
 
 /** Statements to run in the source's schema `s`, and the expected row count on both sides. */
@@ -452,4 +453,22 @@ test("between families: character sets of schemas, fractions of seconds, and wha
   } finally {
     await running.kill();
   }
+});
+
+test.each([
+  ["İller", "iller"],
+  ["ΟΔΟΣ", "οδοσ"],
+])("a source that stores %s as %s: its statements pass the allow list", async (typed, stored) => {
+  await using source = await startMariadb(world, { settings: { "lower-case-table-names": "1" } });
+  await using target = await startMariadb(world);
+  const config = await prepare(source, target, {
+    copied: `CREATE TABLE ${typed} SELECT 1 id`,
+    logged: `TRUNCATE ${typed}; ALTER TABLE ${typed} ADD v INT; INSERT ${typed} VALUES (2, 3)`,
+  });
+  const doTables = [
+    { schema: "d", table: stored },
+    { schema: "skein_mark", table: "mark" },
+  ];
+  await catchUp({ ...config, blockAllowList: { ...emptyTableFilter, doTables } });
+  expect(await target.sql(`SELECT * FROM d.${stored}`)).toEqual([{ id: "2", v: "3" }]);
 });

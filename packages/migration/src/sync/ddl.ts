@@ -3,7 +3,15 @@
  * (`rebuilt-ddl.ts`) only for another dialect, a filter, an online schema change or an operator's instruction.
  */
 
-import { type DdlStatement, type Position, type QueryEvent, quoteTable, type StatementOutline, schemaOfName } from "@skein/mysql";
+import {
+  type DdlStatement,
+  lowerName,
+  type Position,
+  type QueryEvent,
+  quoteTable,
+  type StatementOutline,
+  schemaOfName,
+} from "@skein/mysql";
 import { dmErrors } from "../errors.ts";
 import { isSystemSchema } from "../filter/core/table-filter.ts";
 import { ShardDdl } from "../shard/shard-ddl.ts";
@@ -195,7 +203,7 @@ export class DdlHandler {
         const { flavor, sourceVersion, lowerCaseTableNames } = this.#options;
         const body = event.sql.slice(outline.variables.length === 0 ? 0 : outline.bodyStart);
         const dialect = { flavor, version: sourceVersion, sqlMode: logged.sqlMode };
-        const named = dottedNames(lowerCaseTableNames === 1 ? body.toLowerCase() : body, dialect);
+        const named = dottedNames(lowerCaseTableNames === 1 ? lowerName(body) : body, dialect);
         if (isSystemSchema(event.schema) && !(await this.#mentionsMigrated(named, signal))) return nothingDone;
         const { schema, name } = named.find(({ isSubject }) => isSubject) ?? { schema: event.schema, name: "" };
         if (this.#options.eventFilter.ignoresText(schema, name, event.sql)) return nothingDone;

@@ -2,6 +2,7 @@
 import { isCodedError } from "@skein/base";
 import {
   type DdlStatement,
+  lowerName,
   parseStatements,
   type QueryEvent,
   type StatementOutline,
@@ -100,8 +101,8 @@ export function passingParts(options: LoggedDdlOptions, statements: readonly Ddl
 function inLowerCase(outline: StatementOutline): StatementOutline {
   const names = outline.names.map((each) => ({
     ...each,
-    name: each.name.toLowerCase(),
-    ...(each.schema === undefined ? {} : { schema: each.schema.toLowerCase() }),
+    name: lowerName(each.name),
+    ...(each.schema === undefined ? {} : { schema: lowerName(each.schema) }),
   }));
   return { ...outline, names };
 }

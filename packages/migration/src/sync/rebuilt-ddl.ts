@@ -9,6 +9,7 @@ import { isCodedError } from "@skein/base";
 import {
   type DdlDialect,
   type DdlStatement,
+  lowerName,
   mapTables,
   type QueryEvent,
   quoteTable,
@@ -148,7 +149,7 @@ export class RebuiltDdl {
 
   #asStored(statement: DdlStatement): DdlStatement {
     if (this.#options.lowerCaseTableNames !== 1) return statement;
-    return mapTables(statement, (schema, name) => ({ schema: schema.toLowerCase(), name: name.toLowerCase() }));
+    return mapTables(statement, (schema, name) => ({ schema: lowerName(schema), name: lowerName(name) }));
   }
 
   async #single(statement: DdlStatement, event: QueryEvent, signal: AbortSignal): Promise<DdlOutcome> {

@@ -1,5 +1,6 @@
 /** The server defaults that affect DDL: charsets, collations and version. */
-import { type Connection, MysqlServerError } from "@skein/mysql";
+
+import { type Connection, lowerName, MysqlServerError } from "@skein/mysql";
 import type { Target } from "../target/target.ts";
 import type { SessionDefaults } from "./core/ddl-session.ts";
 
@@ -34,7 +35,7 @@ export type NameFolding = (name: string) => string;
 
 /** On Windows, macOS, Azure and TiDB, letter case does not count. */
 export function nameFolding({ lowerCaseTableNames }: ServerDefaults): NameFolding {
-  return lowerCaseTableNames === 0 ? (name) => name : (name) => name.toLowerCase();
+  return lowerCaseTableNames === 0 ? (name) => name : (name) => lowerName(name);
 }
 
 export async function readSessionDefaults(

@@ -1,5 +1,14 @@
 /** Notices when gh-ost or pt-online-schema-change is at work, and keeps what it did from the beginning. */
-import { type DdlStatement, mapTables, printStatement, type QueryEvent, type StatementOutline, schemaOfName } from "@skein/mysql";
+
+import {
+  type DdlStatement,
+  lowerName,
+  mapTables,
+  printStatement,
+  type QueryEvent,
+  type StatementOutline,
+  schemaOfName,
+} from "@skein/mysql";
 import type { OnlineDdl, OnlineDdlRecord } from "../filter/core/online-ddl.ts";
 import { renamesOf } from "./core/rename-evidence.ts";
 import type { ShadowRows } from "./core/shadow-rows.ts";
@@ -99,7 +108,7 @@ export class ToolRuns {
     const [statement] = parsed();
     if (statement === undefined) return null;
     // A source that ignores letter case logs names as they were typed.
-    const isShadow = (table: string) => table.toLowerCase() === name.toLowerCase();
+    const isShadow = (table: string) => lowerName(table) === lowerName(name);
     const onReal = mapTables(statement, (of, table) => (isShadow(table) ? { schema, name: realTable } : { schema: of, name: table }));
     return online.guess(schema, name, printStatement(onReal, { dialect: flavor }));
   }

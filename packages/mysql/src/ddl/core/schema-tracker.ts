@@ -1,4 +1,5 @@
 /** The structures of a source's tables as they were at the position that is being replicated. Pure: statements in, facts out. */
+
 import type { SchemaDefinition, TableDefinition } from "../../core/table.ts";
 import { ignoresForeignKeys } from "../../core/table.ts";
 import { alterTable, renamedTable } from "./alter-table.ts";
@@ -6,6 +7,7 @@ import type { AlterChange, AlterTable, CreateTable, DatabaseOptions, DdlStatemen
 import { canonicalCharset, canonicalCollation, defaultCollation } from "./collations.ts";
 import { ddlErrors } from "./errors.ts";
 import type { ServerFlavor } from "./lexer.ts";
+import { lowerName } from "./lower-name.ts";
 import { parseStatement } from "./parser.ts";
 import { type BuildContext, buildTable, resolveCharset } from "./table-builder.ts";
 
@@ -146,11 +148,11 @@ class Tracker implements SchemaTracker {
   }
 
   #key(name: string): string {
-    return this.#options.lowerCaseTableNames ? name.toLowerCase() : name;
+    return this.#options.lowerCaseTableNames ? lowerName(name) : name;
   }
 
   #stored(name: string): string {
-    return this.#options.lowerCaseTableNames === 1 ? name.toLowerCase() : name;
+    return this.#options.lowerCaseTableNames === 1 ? lowerName(name) : name;
   }
 
   table(schema: string, name: string): TableDefinition | undefined {
