@@ -26,6 +26,7 @@ import type { Member, TableRef } from "../shard/core/group.ts";
 import type { Landmark } from "../target/checkpoint-store.ts";
 import { lacksMembers, withLoggedCharsets } from "./core/first-structure.ts";
 import type { EventPlace, LogOrder } from "./core/log-order.ts";
+import { withLoggedKinds } from "./core/logged-types.ts";
 import { foldedKeyOf, keyOf } from "./core/table-key.ts";
 import { planTable, type TablePlan, underFilters } from "./core/table-plan.ts";
 import type { PlaceName } from "./core/written-statement.ts";
@@ -323,7 +324,8 @@ export class Tables {
     const { schema, table } = map;
     const route = router.route(schema, table);
     const tracked = await this.#definitionFor(map, loggedSeconds, signal);
-    const definition = tracked === null ? null : await this.#past.withCharsets(withLoggedCharsets(tracked, map), loggedSeconds, signal);
+    const logged = tracked && withLoggedCharsets(withLoggedKinds(tracked, map), map);
+    const definition = logged && (await this.#past.withCharsets(logged, loggedSeconds, signal));
     if (definition === null || lacksMembers(definition, map))
       throw dmErrors.trackerTarget([quoteTable(route.schema, route.table), quoteTable(schema, table)]);
     await this.#options.shards?.admit(definition);

@@ -1,8 +1,17 @@
 /** What the binlog tells about the type that a column had, even without names, signs and charsets. */
-import { type ColumnType, columnType, type TableMap, type TypeName, typeFacts } from "@skein/mysql";
+import {
+  type ColumnDefinition,
+  type ColumnType,
+  columnType,
+  type TableDefinition,
+  type TableMap,
+  type TypeName,
+  typeFacts,
+} from "@skein/mysql";
 
 type LoggedColumn = TableMap["columns"][number];
 
+const strings: number[] = [columnType.varchar, columnType.varcharCompressed, columnType.blob, columnType.blobCompressed];
 const binaryForms = { uuid: 16, inet6: 16, inet4: 4 } as const;
 
 /** Types that their number alone tells from the others of their family. */
@@ -32,10 +41,20 @@ export function mayBeLoggedAs({ name, length, decimals = 0 }: ColumnType, logged
   if (family === "fixedBytes") return logged.type === columnType.string && logged.meta === (bytesOf(name) ?? length ?? 1);
   // A character takes one to four bytes.
   if (name === "char") return logged.type === columnType.string && [1, 2, 3, 4].some((bytes) => logged.meta === bytes * (length ?? 1));
-  const strings: number[] = [columnType.varchar, columnType.varcharCompressed, columnType.blob, columnType.blobCompressed];
   if (family === "text" || family === "bytes") return strings.includes(logged.type);
   if (family === "json") return logged.type === columnType.json || logged.type === columnType.blob;
   return family !== "bit" || logged.type === columnType.bit;
+}
+
+/** Corrects the types under which logged values would change: text that is taken for a number, and a DOUBLE for a FLOAT. */
+export function withLoggedKinds(definition: TableDefinition, map: TableMap): TableDefinition {
+  const columns = definition.columns.map((column, at): ColumnDefinition => {
+    const logged = map.columns[at]?.type ?? -1;
+    const isNumber = /^(?:integer|decimal|float|bit)$/.test(typeFacts[column.type.name].family);
+    if (isNumber && (strings.includes(logged) || logged === columnType.string)) return { ...column, type: { name: "longtext" } };
+    return column.type.name === "float" && logged === columnType.double ? { ...column, type: { name: "double" } } : column;
+  });
+  return columns.every((column, at) => column === definition.columns[at]) ? definition : { ...definition, columns };
 }
 
 /** The type that a text column of another family stands for, if the binlog has its bytes. */

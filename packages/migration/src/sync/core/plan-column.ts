@@ -69,6 +69,9 @@ export interface ColumnImage {
   readonly isLong?: boolean;
 }
 
+/** Values are decoded by the binlog's types, so a definition that is out of date does not make text safe to write without quotes. */
+const digits = /^-?\d+(?:\.\d+)?$/;
+
 export function planColumn(
   source: ColumnDefinition,
   target: ColumnDefinition | undefined,
@@ -106,7 +109,7 @@ export function planColumn(
     if (changes?.(value) === true) throw dmErrors.valueChanged([target?.name ?? source.name, String(value)]);
     // In a YEAR(2), 0 means 2000. Only a year out of range stores the zero.
     if (isShortYear && value === 0) return "1900";
-    if (typeof value === "string") return isNumber ? value : introducer + quoteByteString(value);
+    if (typeof value === "string") return isNumber && digits.test(value) ? value : introducer + quoteByteString(value);
     if (isFloat && value === 0 && Object.is(value, -0)) return "-0e0";
     if (drifts) return String(againstDrift(Number(value)));
     return String(isWidenedFloat ? Math.fround(Number(value)) : value);
@@ -120,7 +123,7 @@ export function planColumn(
     if (isUnknown) refuseUnknown(label, value);
     // Servers compare a SET as a signed number.
     if (numberOf !== null && source.type.members?.includes("") === true) return String(BigInt.asIntN(64, BigInt(numberOf(value))));
-    if (typeof value === "string") return isNumber ? value : compareWith + quoteByteString(value);
+    if (typeof value === "string") return isNumber && digits.test(value) ? value : compareWith + quoteByteString(value);
     return String(isFloat32 ? Math.fround(Number(value)) : value);
   };
   const sqlName = quoteIdentifier(bytesOf(target?.name ?? source.name));
