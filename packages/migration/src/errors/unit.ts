@@ -449,6 +449,12 @@ export const unitErrors = {
     "Please rewrite the filter with `update-task`, correct such rows in the target, and run `validation clear-warnings`.",
     { level: "medium" },
   ),
+  mayBePastUntil: syncUnit(
+    36191,
+    (until: string) => `the target may have changes from after --until ${until}, since an earlier run was cut off ahead of its checkpoint`,
+    "If that run had the same end, please run `validation clear-warnings`. Otherwise choose a later end with `update-task --until`.",
+    { level: "medium" },
+  ),
   rowCountsDiffer: syncUnit(
     36188,
     (table: string, source: number, target: number) => `${table} has ${target} rows in the target, but ${source} in the source`,

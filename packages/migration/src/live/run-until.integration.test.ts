@@ -1,9 +1,11 @@
 import { startMariadb } from "@skein/servers";
 import { expect, test } from "vitest";
-import { prepare } from "../sync/testing/history.ts";
+import { catchUp, prepare } from "../sync/testing/history.ts";
 import { never, world } from "../sync/testing/running-unit.ts";
 import { plainStart } from "../testing/subtask.ts";
 import { openUnit } from "../worker/open-unit.ts";
+
+const context = { world, start: plainStart, worker: "w1", signal: never, flagsUsed: async () => {}, streamId: async () => 7 };
 
 test("a GTID set of several domains is an end only if the task has yet to pass it", async () => {
   await using source = await startMariadb(world);
@@ -14,7 +16,6 @@ test("a GTID set of several domains is an end only if the task has yet to pass i
   const inserts = [1, 1, 2, 2].map((domain, id) => `SET server_id = 9, gtid_domain_id = ${domain}; INSERT d.t VALUES (${id})`);
   await source.sql(inserts.join(";"));
   const runUntil = async (until: string) => {
-    const context = { world, start: plainStart, worker: "w1", signal: never, flagsUsed: async () => {}, streamId: async () => 7 };
     await using unit = await openUnit("sync", { ...context, config: { ...config, until } });
     await unit.run(never);
     return (await target.sql("SELECT id FROM d.t")).length;
@@ -23,4 +24,27 @@ test("a GTID set of several domains is an end only if the task has yet to pass i
   expect(await runUntil("1-9-2,2-9-1")).toBe(3);
   expect(await runUntil("1-9-2,2-9-2")).toBe(4);
   await expect(runUntil("1-9-2,2-9-1")).rejects.toMatchObject({ code: 38155 });
+});
+
+test("an end before changes that a failed run may have applied is a warning, until the task passes them", async () => {
+  await using source = await startMariadb(world);
+  await using target = await startMariadb(world);
+  const config = await prepare(source, target, {
+    prepared: "CREATE TABLE t (id MEDIUMINT PRIMARY KEY)",
+    copied: "CREATE TABLE t (id INT PRIMARY KEY)",
+    logged: "INSERT t SELECT IF(seq < 200000, seq, 1e8) FROM seq_1_to_200000",
+  });
+  await expect(catchUp(config)).rejects.toThrow("Out of range");
+  expect(await target.sql("SELECT 1 FROM d.t LIMIT 1")).toHaveLength(1);
+  await target.sql("ALTER TABLE d.t MODIFY id INT");
+  const codesUntil = async (until: string) => {
+    await using unit = await openUnit("sync", { ...context, config: { ...config, until } });
+    await unit.run(never);
+    const status = unit.status();
+    return status.kind === "Sync" ? status.sync.warnings?.map(({ code }) => code) : null;
+  };
+  for (let run = 0; run < 2; run++)
+    expect(await codesUntil(`${config.meta?.binlogName}:${config.meta?.binlogPos}`), `run ${run}`).toEqual([36191]);
+  const [end] = await source.sql("SHOW MASTER STATUS");
+  expect(await codesUntil(`${end?.["File"]}:${end?.["Position"]}`)).toEqual([]);
 });

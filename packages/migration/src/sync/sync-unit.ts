@@ -262,6 +262,7 @@ class Syncer implements SyncUnit {
     const stored = await store.load(signal);
     const warnings = this.#rowWarnings;
     await warnings.load(target, signal);
+    warnings.withdraw("until");
     const isAnew = isAtStartTime(startOptions, copy);
     order.setback = isAnew ? null : (stored.global?.setback ?? null);
     const structures = new Structures(store, order, isAnew ? { global: null, tables: [] } : stored);
@@ -464,7 +465,11 @@ class Syncer implements SyncUnit {
     ];
     const parts = { log, order, target, reader, applier, statements, tables, targets, shards, altered, warnings };
     const wasStopped = await followStream({ ...parts, clock: world.clock, sourceEnd: master, progress: this.#progress }, guards, signal);
-    await this.#filterGuard?.finish(filterZone, signal).then(() => warnings.saveNew(target, signal));
+    await this.#filterGuard?.finish(filterZone, signal);
+    const { until } = config;
+    const mayBeAhead = [guard.pendingSafeUntil, master].every((end) => end !== null && !order.reaches(applier.applied, end));
+    if (until !== undefined && mayBeAhead && !this.#isStopAsked) warnings.raise("until", () => dmErrors.mayBePastUntil([until]));
+    await warnings.saveNew(target, signal);
     if (hasMoved) this.#source.close();
     else if (config.until !== undefined) await shards?.untilReleased(() => this.#isStopAsked, signal);
     return !this.#isStopAsked && ((await shards?.goBack(store, signal)) === true || wasStopped || hasMoved);
