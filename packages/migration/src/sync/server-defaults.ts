@@ -35,7 +35,7 @@ export type NameFolding = (name: string) => string;
 
 /** On Windows, macOS, Azure and TiDB, letter case does not count. */
 export function nameFolding({ lowerCaseTableNames }: ServerDefaults): NameFolding {
-  return lowerCaseTableNames === 0 ? (name) => name : (name) => lowerName(name);
+  return lowerCaseTableNames === 0 ? (name) => name : lowerName;
 }
 
 export async function readSessionDefaults(

@@ -222,7 +222,7 @@ export class Tables {
       statement.kind === "dropDatabase" ? [{ schema: statement.name, name: table }] : statementTables(statement),
     );
     const key = keyOf(schema, table);
-    if (present === null || changed.some((each) => foldedKeyOf(each.schema ?? "", each.name) === key.toLowerCase())) return null;
+    if (present === null || changed.some((each) => foldedKeyOf(each.schema ?? "", each.name) === foldedKeyOf(schema, table))) return null;
     tracker.removeTable(schema, table);
     await this.#adopt(present, signal);
     // Its later changes are not followed.
