@@ -15,7 +15,7 @@ import {
   type TableMap,
   typeFacts,
 } from "@skein/mysql";
-import { mayBeLoggedAs, originalOf } from "./logged-types.ts";
+import { mayBeLoggedAs, originalOf, withColumns } from "./logged-types.ts";
 
 export interface StructureCandidates {
   readonly map: TableMap;
@@ -111,11 +111,6 @@ function withPastTypes(present: TableDefinition, target: TableDefinition, redefi
     return redefined.has(column.name.toLowerCase()) ? { ...column, type: past.type } : column;
   });
   return withColumns(present, columns);
-}
-
-/** The same object if nothing has changed. */
-function withColumns(table: TableDefinition, columns: readonly ColumnDefinition[]): TableDefinition {
-  return columns.every((column, at) => column === table.columns[at]) ? table : { ...table, columns };
 }
 
 const areText = (...types: ColumnType[]): boolean => types.every(({ name }) => typeFacts[name].family === "text");

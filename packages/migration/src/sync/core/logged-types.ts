@@ -54,7 +54,12 @@ export function withLoggedKinds(definition: TableDefinition, map: TableMap): Tab
     if (isNumber && (strings.includes(logged) || logged === columnType.string)) return { ...column, type: { name: "longtext" } };
     return column.type.name === "float" && logged === columnType.double ? { ...column, type: { name: "double" } } : column;
   });
-  return columns.every((column, at) => column === definition.columns[at]) ? definition : { ...definition, columns };
+  return withColumns(definition, columns);
+}
+
+/** The same object if nothing has changed. */
+export function withColumns(table: TableDefinition, columns: readonly ColumnDefinition[]): TableDefinition {
+  return columns.every((column, at) => column === table.columns[at]) ? table : { ...table, columns };
 }
 
 /** The type that a text column of another family stands for, if the binlog has its bytes. */
