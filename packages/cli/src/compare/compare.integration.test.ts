@@ -68,3 +68,14 @@ test("equal rows of two families are equal, in ranges of any size; each kind of 
     ["extra", false, 0, "only the target has this table"],
   ]);
 });
+
+test("rows that are too long for the servers to hash are compared by their values", async () => {
+  const settings = { "max-allowed-packet": "1M" };
+  await using source = await startMariadb(world, { settings });
+  await using target = await startMysql(world, { settings });
+  const fill = (letter: string) => `CREATE DATABASE d; CREATE TABLE d.t (id INT PRIMARY KEY, a LONGBLOB, b LONGBLOB);
+    INSERT d.t VALUES (1, '', ''), (2, REPEAT('a', 700000), REPEAT('${letter}', 700000))`;
+  await source.sql(fill("b"));
+  await target.sql(fill("c"));
+  expect(await compareSchemas(source, target, ["d"])).toMatchObject([{ equal: false, differenceCount: 1 }]);
+});

@@ -122,7 +122,7 @@ async function compareWith(left: SqlSession, right: SqlSession, pair: TablePair,
     ]);
     sourceRows += a.rows;
     targetRows += b.rows;
-    if (a.rows !== b.rows || a.hash !== b.hash || a.hashed !== a.rows || b.hashed !== b.rows) {
+    if (a.rows !== b.rows || a.hash !== b.hash || !a.isComplete) {
       const [sourceText, targetText] = await Promise.all([
         readRows(left, rangeRowsSql(pair.source, comparedColumns, cutBy, range), columns.length),
         readRows(right, rangeRowsSql(pair.target, comparedColumns, cutBy, range), columns.length),
@@ -200,9 +200,10 @@ async function rangeEnd(
   return row === undefined ? null : key.map((_, i) => row[`k${i}`] ?? "");
 }
 
-async function digest(session: SqlSession, sql: string): Promise<{ rows: number; hashed: number; hash: string | null }> {
+async function digest(session: SqlSession, sql: string): Promise<{ rows: number; hash: string; isComplete: boolean }> {
   const [row] = await session.query(sql);
-  return { rows: Number(row?.["n"]), hashed: Number(row?.["hashed"]), hash: row?.["h"] ?? null };
+  const hash = row?.["h"] ?? "0";
+  return { rows: Number(row?.["n"]), hash, isComplete: !hash.startsWith("-") };
 }
 
 async function readRows(session: SqlSession, sql: string, columnCount: number): Promise<TextRow[]> {

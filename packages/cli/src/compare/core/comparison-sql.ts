@@ -85,16 +85,17 @@ function rangeCondition(key: readonly ComparedColumn[], range: KeyRange): string
   return conditions.length === 0 ? "" : ` WHERE ${conditions.join(" AND ")}`;
 }
 
-/** One row: `n` rows, `hashed` of them with a hash, their sum `h`. */
+/** Outweighs the hashes of any table. */
+const unhashed = -(10n ** 40n);
+
+/** One row: `n` rows, and the sum `h` of their hashes, negative if one has none. A second aggregate would hash every row again. */
 export const rangeDigestSql = (
   table: ComparedTable,
   columns: readonly ComparedColumn[],
   key: readonly ComparedColumn[],
   range: KeyRange,
-): string => {
-  const hash = rowHash(columns);
-  return `SELECT COUNT(*) n, COUNT(h) hashed, SUM(h) h FROM (SELECT ${hash} h FROM ${quoteTableName(table)}${rangeCondition(key, range)}) hashes`;
-};
+): string =>
+  `SELECT COUNT(*) n, SUM(COALESCE(${rowHash(columns)}, ${unhashed})) h FROM ${quoteTableName(table)}${rangeCondition(key, range)}`;
 
 const ordered = (key: readonly ComparedColumn[]) => key.map(({ name }) => quoteName(name)).join(", ");
 
