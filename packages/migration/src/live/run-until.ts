@@ -30,7 +30,7 @@ export async function runUntil(options: ReplicationOptions, runner: UnitRunner, 
   const unit = await options.openMain({ gate });
   await runner.run(unit, signal);
   if (unit.flushed === null || !isEnd(unit.flushed)) throw streamEnded(config);
-  const furthest = await withCopy(options, unit.flushed, signal);
+  const furthest = await withCopy(options, unit.furthest(unit.flushed), signal);
   const isFirst = beganBefore && order.reaches(unit.flushed, furthest);
   if (isPast(furthest, until.position, isFirst)) throw dmErrors.untilPassed([text, formatPosition(furthest)]);
   await compareAtEnd(options, unit, unit.flushed, signal);
@@ -55,7 +55,7 @@ async function runUntilTime(options: ReplicationOptions, runner: UnitRunner, tex
   };
   const wasIdle = await runner.run(unit, signal, isIdleAtEnd);
   if (unit.flushed === null || !(wasIdle || hasMetLater)) throw streamEnded(config);
-  const furthest = await withCopy(options, unit.flushed, signal);
+  const furthest = await withCopy(options, unit.furthest(unit.flushed), signal);
   if (await includesTime(options, source, text, furthest, signal)) throw dmErrors.untilPassed([text, formatPosition(furthest)]);
   await compareAtEnd(options, unit, unit.flushed, signal);
 }

@@ -60,18 +60,37 @@ test("a task with held rows does not run without shard-mode, and --until waits f
   await first.unit.stop(10_000);
   expect((await start({ ...config, shardMode: "" }).ended).error).toMatchObject({ code: 36143 });
 
-  const [end] = await source.sql("SHOW MASTER STATUS");
-  const context = { world, start: plainStart, worker: "w1", signal: never, flagsUsed: async () => {}, streamId: async () => 7 };
-  await using unit = await openUnit("sync", { ...context, config: { ...config, until: `${end?.["File"]}:${end?.["Position"]}` } });
-  const finished = unit.run(never);
-  const unlocking = { owner: "", shard: null, action: "skip", isForced: true } as const;
-  expect(await unlockLock(world, config, "held-`held`.`t`", unlocking, never)).toBe(true);
-  await finished;
+  await unlockAndFinish(config, await sourceEnd());
   expect(await target.sql("SELECT id, x FROM held.t ORDER BY id")).toEqual([
     { id: "1", x: "2" },
     { id: "2", x: "2" },
   ]);
 });
+
+test("--until is refused if other tables have passed it while a shard waited", async () => {
+  const config = await prepare("passed");
+  const first = start(config);
+  await until(first, () => hasStarted(first));
+  await source.sql(`USE passed; ALTER TABLE t1 ${swap}; INSERT t1 VALUES (1, 1, 2)`);
+  const end = await sourceEnd();
+  await source.sql("INSERT passed.t2 VALUES (2, 1, 2)");
+  await expect.poll(() => contents(target, "passed.t"), { timeout: 30_000 }).toHaveLength(1);
+  await first.unit.stop(10_000);
+  await expect(unlockAndFinish(config, end)).rejects.toMatchObject({ code: 38155 });
+});
+
+async function sourceEnd(): Promise<string> {
+  const [end] = await source.sql("SHOW MASTER STATUS");
+  return `${end?.["File"]}:${end?.["Position"]}`;
+}
+
+async function unlockAndFinish(config: SubtaskConfig, end: string): Promise<void> {
+  const context = { world, start: plainStart, worker: "w1", signal: never, flagsUsed: async () => {}, streamId: async () => 7 };
+  await using unit = await openUnit("sync", { ...context, config: { ...config, until: end } });
+  const unlocking = { owner: "", shard: null, action: "skip", isForced: true } as const;
+  const lock = `${config.name}-\`${config.name}\`.\`t\``;
+  await Promise.all([unit.run(never), expect(unlockLock(world, config, lock, unlocking, never)).resolves.toBe(true)]);
+}
 
 async function prepare(db: string): Promise<SubtaskConfig> {
   const table = "(id INT, x INT, y INT)";

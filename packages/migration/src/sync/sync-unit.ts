@@ -96,6 +96,8 @@ export interface SyncUnit extends Unit {
   /** Both are null until replication has started. */
   readonly applied: Position | null;
   readonly flushed: Position | null;
+  /** Tables are beyond the stream's `position` if it has gone back for a shard. */
+  furthest(position: Position): Position;
   /** Afterwards, the status says `synced` only if all that the source had committed at this call is applied. */
   confirmSynced(): Promise<void>;
   /** Once it has ended for good, brings the status up to date, except for the tables that the source `hasChanged` since. */
@@ -168,6 +170,10 @@ class Syncer implements SyncUnit {
 
   get flushed(): Position | null {
     return this.#applier?.flushed ?? null;
+  }
+
+  furthest(position: Position): Position {
+    return this.#shards?.holds.furthest(position) ?? position;
   }
 
   async run(outer: AbortSignal): Promise<void> {

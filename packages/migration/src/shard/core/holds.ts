@@ -75,6 +75,11 @@ export class Holds {
     return positions.length === 0 ? null : positions.reduce((lowest, position) => lowerPosition(lowest, position));
   }
 
+  /** How far any table is applied, when the stream is at `applied`. */
+  furthest(applied: Position): Position {
+    return this.#order.further(applied, this.#front) ?? applied;
+  }
+
   /** How far every table is applied, when the stream is at `applied`. */
   wholly(applied: Position): Position {
     const stream = this.#restart ?? applied;
