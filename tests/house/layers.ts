@@ -47,7 +47,7 @@ export const layers: Readonly<Record<string, Layer>> = {
 export const entries: Readonly<Record<string, readonly string[]>> = {
   cli: ["testing"],
   dashboard: ["page"],
-  mysql: ["testing"],
+  mysql: ["errors", "testing"],
   placement: ["client", "testing", "wire"],
   "shared-disk": ["testing"],
   sql: ["testing"],

@@ -4,7 +4,7 @@
  */
 
 import { type CodedError, isCodedError } from "@skein/base";
-import { binlogErrors, MysqlConnectionError, MysqlServerError } from "@skein/mysql";
+import { binlogErrors, MysqlConnectionError, MysqlServerError } from "@skein/mysql/errors";
 import { commonErrors } from "./errors/common.ts";
 import { comparisonErrors } from "./errors/comparison.ts";
 import { configErrors } from "./errors/config.ts";

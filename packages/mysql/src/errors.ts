@@ -1,5 +1,7 @@
-/** Coded errors for reading binlogs. */
+/** The errors of connections and binlogs. It is an entry of its own, so that dmctl starts without the client and the parsers. */
 import { define } from "@skein/base";
+
+export { MysqlConnectionError, MysqlServerError } from "./client/errors.ts";
 
 export const binlogErrors = {
   /** The source refused, hung up for good, or sent what cannot be read. */
