@@ -1,4 +1,5 @@
 /** Inputs of the prechecks: the task's tables on each source, their definitions, and privileges. */
+
 import { causeText, isCodedError, type World } from "@skein/base";
 import {
   type Connection,
@@ -15,6 +16,7 @@ import { dmErrors } from "../errors.ts";
 import { compilePattern } from "../filter/core/name-pattern.ts";
 import { createOnlineTables } from "../filter/core/online-ddl.ts";
 import { createTableFilter } from "../filter/core/table-filter.ts";
+import { mayRead } from "../live/servers.ts";
 import { type Grants, parseGrants } from "./core/grants.ts";
 
 const structuresAtOnce = 32;
@@ -127,21 +129,11 @@ export async function unreadableSchemas({ subtask, connection, grants }: Source,
   if (grants.has("SELECT")) return grants.schemasWithout("SELECT").filter((schema) => filter.schemaAllowed(schema));
   const { rows } = await connection.query("SELECT SCHEMA_NAME FROM information_schema.SCHEMATA ORDER BY 1", signal);
   const unreadable: string[] = [];
+  // Only the server knows which of several matching grants it uses.
   for (const [schema] of rows as [string][])
-    if (filter.schemaAllowed(schema) && !(await mayReadSchema(connection, schema, signal))) unreadable.push(schema);
+    if (filter.schemaAllowed(schema) && !(await mayRead(connection, quoteTable(schema, "skein_privilege_check"), signal)))
+      unreadable.push(schema);
   return unreadable;
-}
-
-/** Only the server knows which of several matching grants it uses. It admits that a table is missing only to those who could read it. */
-async function mayReadSchema(connection: Connection, schema: string, signal: AbortSignal): Promise<boolean> {
-  const [schemaDenied, tableDenied] = [1044, 1142];
-  try {
-    await connection.query(`SELECT 1 FROM ${quoteTable(schema, "skein_privilege_check")} LIMIT 0`, signal);
-    return true;
-  } catch (error) {
-    if (error instanceof MysqlServerError) return error.errno !== schemaDenied && error.errno !== tableDenied;
-    throw error;
-  }
 }
 
 /** An ignore list counts only without the do list of its kind. Names the first table that is migrated in spite of it. */

@@ -1,7 +1,9 @@
 import { startMariadb } from "@skein/servers";
 import { expect, test } from "vitest";
+import { saveScope } from "../live/saved-scopes.ts";
+import { connect } from "../live/servers.ts";
 import { catchUp, prepare } from "../sync/testing/history.ts";
-import { world } from "../sync/testing/running-unit.ts";
+import { never, world } from "../sync/testing/running-unit.ts";
 import { testSubtask } from "../testing/subtask.ts";
 import { checkTask } from "./check-task.ts";
 
@@ -20,13 +22,15 @@ test("the prechecks of a copy name the tables of the task that only the target h
   expect(text).toMatch(/26140.*only the target has `d`.`old`, `renamed`.`gone`, which/);
 });
 
-test("those of an update name only the ones that it brings into the task", async () => {
+test.each(["an update", "a restart"])("those of %s name only the ones that it brings into the task", async (way) => {
   await using source = await startMariadb(world);
   await using target = await startMariadb(world);
   const config = await prepare(source, target, { copied: "CREATE TABLE lagging (a INT); CREATE TABLE added (a INT)", logged: "DO 0" });
   await catchUp(config);
   await source.sql("DROP TABLE d.lagging, d.added");
   const former = { ...config, blockAllowList: { ...config.blockAllowList, ignoreTables: [{ schema: "d", table: "added" }] } };
-  const { text } = await checkTask(world, [{ ...config, mode: "all" }], { started: [former] });
+  await using connection = await connect(world, config.to, never);
+  if (way === "a restart") for (const scope of [config, former]) await saveScope(connection, scope, "used_scope", never);
+  const { text } = await checkTask(world, [{ ...config, mode: "all" }], { started: way === "an update" ? [former] : [] });
   expect(text).toMatch(/26140.*only the target has `d`.`added`, which/);
 });

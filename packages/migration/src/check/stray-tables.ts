@@ -5,6 +5,7 @@ import { type Connection, quoteTable } from "@skein/mysql";
 import type { SubtaskConfig } from "../config/subtask-config.ts";
 import { dmErrors } from "../errors.ts";
 import { routedTables, selectionOf, type TableSelection } from "../filter/core/table-selection.ts";
+import { loadScopes } from "../live/saved-scopes.ts";
 import { rowsIfThere } from "../live/servers.ts";
 import type { NameFolding } from "../sync/server-defaults.ts";
 import { readRoutedSchemas } from "./schema-defaults.ts";
@@ -12,10 +13,13 @@ import type { Source } from "./source-facts.ts";
 
 const namesMax = 10;
 
-/** `former` are the subtasks that an update replaces. Their own tables are left to replication, which may have yet to drop them. */
+/**
+ * `former` are the subtasks that an update replaces; null if the task starts afresh. Tables that it has always had are left to replication,
+ * which may have yet to drop them.
+ */
 export async function strayTableRisks(
   sources: readonly Source[],
-  former: readonly SubtaskConfig[],
+  former: readonly SubtaskConfig[] | null,
   target: Connection,
   fold: NameFolding,
   signal: AbortSignal,
@@ -29,12 +33,13 @@ export async function strayTableRisks(
   const stray = new Set<string>();
   for (const { subtask, connection } of sources) {
     const selection = selectionOf(subtask);
-    const before = former.filter(({ sourceId }) => sourceId === subtask.sourceId).map(selectionOf);
+    const replaced = former?.filter(({ sourceId }) => sourceId === subtask.sourceId);
+    const before = replaced && [...replaced, ...(await loadScopes(target, subtask, "used_scope", signal))].map(selectionOf);
     for (const { name, to } of await readRoutedSchemas(connection, selection, subtask.metaSchema, signal))
       for (const place of bySchema.get(fold(to)) ?? []) {
         const selects = ({ filter, router }: TableSelection) =>
           filter.tableAllowed(name, place.table) && keyOf(router.route(name, place.table)) === keyOf(place);
-        if (selects(selection) && !before.some(selects)) stray.add(quoteTable(place.schema, place.table));
+        if (selects(selection) && before?.every(selects) !== true) stray.add(quoteTable(place.schema, place.table));
       }
   }
   const more = stray.size > namesMax ? ` and ${stray.size - namesMax} more` : "";

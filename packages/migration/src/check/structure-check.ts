@@ -141,7 +141,7 @@ export async function structureProblems(
   for (const source of continues ? sources : []) contents.push(...(await earlierCopyRisks(source, target, signal)));
   if (isFresh && !contents.some((risk) => dmErrors.copyFinished.is(risk)))
     contents.push(...(await leftoverRisks(target, new Set([...prepared].filter((name) => !continued.has(name))), signal)));
-  if (isFresh || former.length > 0) contents.push(...(await strayTableRisks(sources, isFresh ? [] : former, target, fold, signal)));
+  if (isFresh || continues) contents.push(...(await strayTableRisks(sources, isFresh ? null : former, target, fold, signal)));
   contents.push(...(await schemaRisks(target, schemas, fold, signal)));
   // First, since the report shows only the first warnings.
   return [...contents.map(warning), ...problems];

@@ -2,6 +2,7 @@
  * Replication from the new side to the old one. Only one direction ever runs, and each starts at the position where both sides
  * were equal, so neither sees the other's writes.
  */
+
 import { MysqlServerError, quoteTable } from "@skein/mysql";
 import { checkRowImages } from "../check/row-image-check.ts";
 import { listTables, type Pairing } from "../compare/catalog.ts";
@@ -19,6 +20,7 @@ import { probeSource } from "../master/source-setup.ts";
 import { sourcesOf, subtasksOf } from "../master/stored-configs.ts";
 import { type NameFolding, nameFolding, readServerDefaults } from "../sync/server-defaults.ts";
 import { createMetaSchema, textOf } from "../target/core/meta-tables.ts";
+import { isDenied } from "../target/target-errors.ts";
 import { lackingForSchemaChanges, lackingForWayBack } from "./core/privileges.ts";
 import { backSourceId, backSuffix, reverseSubtask, whyIrreversible } from "./core/reverse-task.ts";
 import { enabledEvents } from "./left-behind.ts";
@@ -217,10 +219,8 @@ async function whyNotWritable({ servers }: RunContext, pairings: readonly Pairin
         (await connection.prepare(probe, signal)).close();
     } catch (error) {
       if (!(error instanceof MysqlServerError)) throw error;
-      if (deniedErrors.includes(error.errno)) return `the old side's account needs INSERT, UPDATE and DELETE on ${nameOf(definition)}`;
+      if (isDenied(error)) return `the old side's account needs INSERT, UPDATE and DELETE on ${nameOf(definition)}`;
     }
   }
   return null;
 }
-
-const deniedErrors = [1044, 1142, 1143];

@@ -1,5 +1,5 @@
 /** Errors of the prechecks and of the units that move data: relay, dump, load and sync. */
-import { binlogErrors } from "@skein/mysql";
+import { binlogErrors } from "@skein/mysql/errors";
 import { errorClass, functional, list, syncUnit } from "./error-class.ts";
 
 const binlogOp = errorClass("binlog-op", "high");
@@ -453,6 +453,12 @@ export const unitErrors = {
     36191,
     (until: string) => `the target may have changes from after --until ${until}, since an earlier run was cut off ahead of its checkpoint`,
     "If that run had the same end, please run `validation clear-warnings`. Otherwise choose a later end with `update-task --until`.",
+    { level: "medium" },
+  ),
+  hiddenTable: syncUnit(
+    36192,
+    (table: string) => `${table} is replicated but cannot be compared, since the source's account may not read it`,
+    "Please grant SELECT on it, then pause and resume the task.",
     { level: "medium" },
   ),
   rowCountsDiffer: syncUnit(

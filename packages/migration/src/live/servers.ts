@@ -4,7 +4,7 @@ import { type Connection, openConnection, quoteTable } from "@skein/mysql";
 import type { DbConfig, SubtaskConfig } from "../config/subtask-config.ts";
 import { endpointOf } from "../endpoint.ts";
 import { textLiteral } from "../target/core/meta-tables.ts";
-import { refusalIn } from "../target/target-errors.ts";
+import { isDenied, refusalIn } from "../target/target-errors.ts";
 
 export const connect = (world: World, server: DbConfig, signal: AbortSignal): Promise<Connection> =>
   openConnection(world, endpointOf(server), { mode: "text", signal });
@@ -25,6 +25,17 @@ export async function rowsIfThere(connection: Pick<Connection, "query">, sql: st
 /** `from` is a quoted table with an optional condition. */
 export async function hasRows(server: Pick<Connection, "query">, from: string, signal: AbortSignal): Promise<boolean> {
   return (await rowsIfThere(server, `SELECT 1 FROM ${from} LIMIT 1`, signal))?.length === 1;
+}
+
+/** `table` is quoted, and need not exist: a server admits that it is missing only to those who could read it. */
+export async function mayRead(server: Pick<Connection, "query">, table: string, signal: AbortSignal): Promise<boolean> {
+  try {
+    await server.query(`SELECT * FROM ${table} LIMIT 0`, signal);
+    return true;
+  } catch (error) {
+    if (refusalIn(error) === null) throw error;
+    return !isDenied(error);
+  }
 }
 
 /** Names need the server's time zone tables. */

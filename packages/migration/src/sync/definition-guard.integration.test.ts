@@ -541,3 +541,14 @@ test("a new row does not inherit the target's own values from a deleted row with
     { v: "3", kept: "8" },
   ]);
 });
+
+test("a new table that the source's account may not read is named until it may", async () => {
+  const logged = "CREATE TABLE hidden (a INT); CREATE TABLE dropped (a INT); DROP TABLE dropped";
+  const usual = await prepare(source, target, { copied: "CREATE TABLE t (a INT)", logged });
+  await source.sql(`CREATE USER narrow IDENTIFIED BY '${source.password}'; GRANT SELECT ON d.t TO narrow; GRANT ALL ON skein_mark.* TO narrow;
+    GRANT REPLICATION SLAVE, REPLICATION CLIENT ON *.* TO narrow`);
+  const config = { ...usual, from: { ...usual.from, user: "narrow" } };
+  expect(await doubtsOf(config)).toMatchObject([{ code: 36192, detail: expect.stringContaining("`d`.`hidden`") }]);
+  await source.sql("GRANT SELECT ON d.* TO narrow");
+  expect(await doubtsOf(config)).toEqual([]);
+});

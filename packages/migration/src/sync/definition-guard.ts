@@ -29,7 +29,8 @@ import { listTables, logsCascades } from "../copy/source.ts";
 import { dmErrors, isServerFault } from "../errors.ts";
 import { type Router } from "../filter/core/router.ts";
 import type { TableFilter } from "../filter/core/table-filter.ts";
-import { textOf } from "../target/core/meta-tables.ts";
+import { mayRead } from "../live/servers.ts";
+import { bytesOf, textOf } from "../target/core/meta-tables.ts";
 import { readForeignKeys } from "../target/foreign-keys.ts";
 import type { Target } from "../target/target.ts";
 import type { SyncStatus } from "../unit.ts";
@@ -228,13 +229,16 @@ export class DefinitionGuard {
     const missed = cascadesDiffer ? await this.#missedCascades(replication, target, signal) : [];
     this.#logNew(this.#cascadeWarnings, missed);
     this.#cascadeWarnings = missed;
-    for (const { place, mark, shown } of read) {
+    for (const { place, mark, shown, isHidden } of read) {
       const key = keyOf(place.schema, place.name);
       if (this.#marked.get(key) !== mark) continue;
       const warnings =
         shown === null ? [] : await warningsOf(target, replication, shown, { serverVersion, hasCascades, cascadesDiffer }, signal);
       if (this.#marked.get(key) !== mark) continue;
       this.#marked.delete(key);
+      if (isHidden && replication.tracked(place.schema, place.name) !== null)
+        this.warnOfRows(`hidden ${key}`, () => dmErrors.hiddenTable([quoteTable(place.schema, place.name)]));
+      else this.#rowWarnings.withdraw(`hidden ${key}`);
       if (shown === null) this.#known.delete(key);
       for (const { referencedSchema, referencedTable } of shown?.definition.foreignKeys ?? []) {
         const parent = keyOf(referencedSchema ?? place.schema, referencedTable);
@@ -283,7 +287,10 @@ export class DefinitionGuard {
     const read = [];
     for (const [key, place] of places) {
       const mark = this.#marked.get(key);
-      read.push({ place, mark, shown: tables.isWanted(place.schema, place.name) ? await showTable(source, place, signal) : null });
+      const isWanted = tables.isWanted(place.schema, place.name);
+      const shown = isWanted ? await showTable(source, place, signal) : null;
+      const isHidden = isWanted && shown === null && !(await mayRead(source, bytesOf(quoteTable(place.schema, place.name)), signal));
+      read.push({ place, mark, shown, isHidden });
     }
     const present = read.flatMap(({ place, shown }) => (shown === null ? [] : place));
     await warnOfUnloggedTables(source, present, this.#rowWarnings, signal);

@@ -45,6 +45,9 @@ export function isMissingTable(error: unknown): boolean {
   return errno === unknownTable || errno === unknownSchema;
 }
 
+/** The account lacks a privilege on a schema, a table or a column. */
+export const isDenied = (error: unknown): boolean => [1044, 1142, 1143].includes(refusalIn(error)?.errno ?? 0);
+
 /** A MERGE table without its parts is there, and no server reads or writes it. */
 export function nullWhenClosed(error: unknown): null {
   if (refusalIn(error) !== null) return null;
