@@ -168,7 +168,7 @@ export class RebuiltDdl {
         const outcomes: DdlOutcome[] = [];
         for (const ddl of online.ddls) {
           for (const saved of parseOwn(this.#options, ddl)) {
-            const real = mapTables(withDefaultSchema(saved, online.record.ghostSchema), (schema, table) =>
+            const real = mapTables(this.#asStored(withDefaultSchema(saved, online.record.ghostSchema)), (schema, table) =>
               schema === online.record.ghostSchema && table === online.record.ghostTable
                 ? { schema: online.realSchema, name: online.realTable }
                 : { schema, name: table },

@@ -8,7 +8,7 @@ test("pt-online-schema-change may spell a table with capitals that the source ig
   await using target = await startMariadb(world);
   const config = await prepare(source, target, {
     copied: "CREATE TABLE Items (id INT PRIMARY KEY); INSERT Items VALUES (1)",
-    logged: `CREATE TABLE _Items_new LIKE Items; ALTER TABLE D._Items_new ADD z INT DEFAULT 2;
+    logged: `CREATE TABLE _Items_new LIKE Items; ALTER TABLE D._Items_new ADD z INT DEFAULT 2; ALTER TABLE _Items_new ADD KEY (z);
       CREATE TRIGGER pt_osc_D_Items_ins AFTER INSERT ON Items FOR EACH ROW REPLACE _Items_new (id) VALUES (NEW.id);
       INSERT _Items_new (id) SELECT id FROM Items; RENAME TABLE Items TO _Items_old, _Items_new TO Items; DROP TABLE _Items_old`,
   });
