@@ -92,6 +92,18 @@ test.each([
   expect(await repair(" --all-rows")).toContain("Wrote 1 rows");
 });
 
+test("a definition that changes after the full comparison is listed", async () => {
+  const { source, target, dmctl, shows } = migration;
+  const cutover = dmctl("cutover t --wait-read-only --reverse=false", "false");
+  await shows("cutover t --status", "Waiting for you");
+  await target.sql("CREATE INDEX late ON store.item (stock)");
+  await source.sql("SET GLOBAL read_only = ON");
+  expect(await cutover).toMatch(/Warning 26107 .*index late/);
+  expect(await dmctl("cutover t --abort")).toContain("Verdict: aborted");
+  await source.sql("SET GLOBAL read_only = OFF");
+  await target.sql("DROP INDEX late ON store.item");
+});
+
 // Only the applying thread is started, so nothing connects to the primary that is named.
 test("a source that is a replica is cut over only by an operator who stops the writes", async () => {
   const { source, dmctl } = migration;
@@ -167,4 +179,20 @@ test("writes on either side during the hook are not lost silently", async () => 
   expect(await dmctl("cutover t --abort")).toContain("has already been written");
   await source.sql("DELETE FROM shop.item WHERE id = 2");
   expect(await dmctl("cutover t", "true")).toMatch(/Verdict: different.*code=43111.*`item`.*exit 1/s);
+});
+
+test("another task's cutover names a way back for the same database, a source that has left, and a --reverse that comes too late", async () => {
+  const { source, target, dmctl, shows, startTask } = migration;
+  const secondTask = (text: string) =>
+    text.replace("name: t,", "name: u,").replace("[shop]", "[crm]").replace("pattern: shop", "pattern: crm");
+  await dmctl("pause-task t-back");
+  await source.sql("INSERT INTO crm.lead VALUES (1)");
+  expect(await startTask(secondTask)).toMatchObject({ result: true });
+  await shows("query-status u", '"synced": true');
+  await target.sql(
+    "INSERT dm_meta.u_syncer_checkpoint (id, cp_schema, cp_table, table_info, is_global) VALUES ('gone', '', '', 'null', 1)",
+  );
+  expect(await dmctl("cutover u --dry-run")).toMatch(/source gone has left the task.*create no tables in store while task t-back runs/s);
+  expect(await dmctl("cutover u --reverse=false", "true")).toContain("Verdict: equal");
+  expect(await dmctl("cutover u --reverse", "true")).toContain("--reverse is ignored");
 });

@@ -80,7 +80,10 @@ function checkCoverage({ request, task }: RunContext, { pairings }: LiveComparis
   const skipped = pairings.filter(({ isSkipped }) => isSkipped);
   if (skipped.length > 0 && !request.allowSkipped)
     throw dmErrors.tablesSkipped([skipped.map(({ id, reason }) => `${id} (${reason})`).join(", ")]);
-  if (skipped.length === pairings.length) throw dmErrors.nothingToCompare([`task ${task.subtasks[0].name}`]);
+  if (skipped.length < pairings.length) return;
+  const error = dmErrors.nothingToCompare([`task ${task.subtasks[0].name}`]);
+  const workaround = "The task filters the rows of all its tables. Please stop the writes, wait until it is synced, and switch by hand.";
+  throw skipped.length === 0 ? error : error.with({ workaround });
 }
 
 const comparedCount = ({ pairings }: LiveComparison) => pairings.filter(({ table }) => table !== null).length;

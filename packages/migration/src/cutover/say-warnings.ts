@@ -9,7 +9,10 @@ import type { RunContext } from "./run-context.ts";
 const shownMax = 20;
 
 export async function sayWarnings(run: RunContext, pairings: readonly Pairing[], signal: AbortSignal): Promise<void> {
-  const { task, say } = run;
+  const { task, progress } = run;
+  const say = (line: string) => {
+    if (!progress.lines.includes(line)) run.say(line);
+  };
   for (const [at, config] of task.subtasks.entries()) {
     const { sourceId, name } = config;
     const { total = 0, first = [] } = (await task.status(sourceId, signal))?.warnings ?? {};

@@ -4,12 +4,14 @@
  *   checking ─▶ comparing ─▶ freezing: read-only, drain, compare, stop the task ─▶ hook ─▶ finishing ─▶ done
  *                               └─▶ undoing: writable again, task running ◀── --abort ─┘
  */
+
 import { formatDuration, timeLimit } from "@skein/base";
 import { logEnd } from "../compare/change-log.ts";
 import type { DbConfig } from "../config/subtask-config.ts";
 import { dmErrors } from "../errors.ts";
 import { describeLeftBehind } from "./left-behind.ts";
 import { type OldAccount, readOldAccounts } from "./old-accounts.ts";
+import { warnOfStoppedSources } from "./other-tasks.ts";
 import { beginProof, compareOnline, completeProof, type Proof } from "./proof.ts";
 import { raiseCounters } from "./raise-counters.ts";
 import { countPrepared, isReadOnly, roleOf, setReadOnly } from "./read-only.ts";
@@ -48,6 +50,8 @@ export async function switchOver(run: RunContext, signal: AbortSignal): Promise<
   else if (found.phase === "hook" && found.hasHook && !request.hasHook)
     throw dmErrors.cutoverState([request.task, "is waiting for its hook: pass --hook again, or `--hook true` if it has done its work"]);
   else say(found.phase === "done" ? `Task ${request.task} ${describeRecord(found)}.` : "Continuing an interrupted cutover.");
+  if (record.value === found && request.reverse === "true" && found?.wayBack === null)
+    say("Warning: --reverse is ignored. A way back can begin only at the switch, which was made without it.");
   // The old side of a finished cutover may be gone.
   if (record.value === found && (await isOldSideWritable(run, signal).catch(() => false)))
     say("Warning: the old side is writable again. What is written there does not reach the new side.");
@@ -81,6 +85,7 @@ async function check(run: RunContext, signal: AbortSignal): Promise<{ readonly p
     else say("Warning: the new side is read-only. Your hook must make it writable.");
   }
   await sayWarnings(run, pairings, signal);
+  await warnOfStoppedSources(run, signal);
   const accounts = await readOldAccounts(task, pairings, signal);
   for (const line of await describeLeftBehind(servers, pairings, accounts, signal)) say(line);
   return { proof, hasWayBack: await checkWayBack(run, pairings, accounts[0] as OldAccount, signal) };
@@ -112,6 +117,8 @@ async function stopWrites(run: RunContext, proof: Proof, hasWayBack: boolean, si
   const record = await freeze(run, signal);
   await faults.at("cutover:frozen");
   const summary = await completeProof(run, proof, signal);
+  // The comparison may have taken hours.
+  await sayWarnings(run, live.pairings, signal);
   await stopTask(run, signal);
   await faults.at("cutover:stopped");
   // Before the way back takes its position, so that it does not replicate these statements.

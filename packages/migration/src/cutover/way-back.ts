@@ -25,6 +25,7 @@ import { lackingForSchemaChanges, lackingForWayBack } from "./core/privileges.ts
 import { backSourceId, backSuffix, reverseSubtask, whyIrreversible } from "./core/reverse-task.ts";
 import { enabledEvents } from "./left-behind.ts";
 import type { OldAccount } from "./old-accounts.ts";
+import { warnOfOtherWaysBack } from "./other-tasks.ts";
 import type { RunContext } from "./run-context.ts";
 
 /** Whether one is wanted. Throws 43106 if it is wanted but would not work. Changes nothing. */
@@ -55,6 +56,7 @@ export async function checkWayBack(
   if (forChanges !== "") say(`Warning: a schema change would pause the way back, because the old side's account lacks ${forChanges}.`);
   const events = await enabledEvents(run.servers.at(0), pairings, signal);
   if (events !== "") say(`Warning: disable these events on the old side, where read_only may not stop them: ${events}.`);
+  warnOfOtherWaysBack(run, pairings);
   say(`After the switch, task ${oppositeName(run)} will replicate to the old side.`);
   return true;
 }

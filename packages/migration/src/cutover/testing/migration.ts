@@ -65,6 +65,7 @@ export async function startMigration(startServer = startMariadb, enableGtid = fa
     shows,
     /** With the task's own file, changed by `edit`. */
     updateTask: (edit = (text: string) => text, options = {}) => ask(master, "UpdateTask", { task: edit(task), inPlace: true, ...options }),
+    startTask: (edit: (text: string) => string) => ask(master, "StartTask", { task: edit(task) }),
     readSourceAs: (user: string) =>
       ask(master, "OperateSource", {
         op: "UpdateSource",

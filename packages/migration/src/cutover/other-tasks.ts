@@ -1,0 +1,32 @@
+/** What else writes, or wrote, to the sides of a cutover. Its comparison sees only the task as it is now. */
+import type { Pairing } from "../compare/catalog.ts";
+import { selectionOf } from "../filter/core/table-selection.ts";
+import { isIdOfAny } from "../live/saved-scopes.ts";
+import { connect, metaName, rowsIfThere } from "../live/servers.ts";
+import { subtasksOf } from "../master/stored-configs.ts";
+import { backSourceId, backSuffix } from "./core/reverse-task.ts";
+import type { RunContext } from "./run-context.ts";
+
+/** `stop-task -s` removes a source from the task, and leaves its rows and its checkpoint. */
+export async function warnOfStoppedSources({ master, task: { subtasks }, say }: RunContext, signal: AbortSignal): Promise<void> {
+  await using target = await connect(master.world, subtasks[0].to, signal);
+  const sql = `SELECT id FROM ${metaName(subtasks[0], "syncer_checkpoint")} WHERE is_global = 1 ORDER BY id`;
+  for (const [id = ""] of (await rowsIfThere(target, sql, signal)) ?? [])
+    if (!isIdOfAny(subtasks, id)) say(`Warning: source ${id} has left the task. It stays writable, and its tables are not compared.`);
+}
+
+/** Each way back takes all new tables of its databases. */
+export function warnOfOtherWaysBack({ leader, master, request, task, say }: RunContext, pairings: readonly Pairing[]): void {
+  const { host, port } = task.subtasks[0].to;
+  for (const [source, tasks] of leader.state.subtasks)
+    for (const name of tasks.keys()) {
+      const forward = name.slice(0, -backSuffix.length);
+      if (forward === request.task || source !== backSourceId(forward)) continue;
+      const [other] = subtasksOf(leader.state, name, [source], (text) => master.cipher.decrypt(text));
+      if (other?.from.host !== host || other.from.port !== port) continue;
+      const { filter } = selectionOf(other);
+      const shared = [...new Set(pairings.map(({ target }) => target.schema))].filter((schema) => filter.schemaAllowed(schema));
+      if (shared.length > 0)
+        say(`Warning: create no tables in ${shared.join(", ")} while task ${name} runs too. Both ways back would apply their changes.`);
+    }
+}
