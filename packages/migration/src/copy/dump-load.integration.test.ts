@@ -257,6 +257,14 @@ describe.each([
     expect(await target.sql("SELECT warning FROM dm_meta.t_row_warning")).toEqual([{ warning: expect.stringContaining("`d`.`f`") }]);
   });
 
+  test("that were written on a replica raise a warning if replication follows", async () => {
+    await dumpAnew();
+    await writeFile(join(folder, "dump", "metadata"), "SHOW SLAVE STATUS:\n\tLog: bin.000009\n\tPos: 4\n", { flag: "a" });
+    await using unit = createLoadUnit(world, config({ mode: "load&sync" }), { worker: "w" });
+    await unit.run(never);
+    expect(await target.sql("SELECT warning FROM dm_meta.t_row_warning")).toEqual([{ warning: expect.stringContaining("on a replica") }]);
+  });
+
   const loadForeignTable = async (columns: string, inserts: string) => {
     await dumpAnew();
     const files = {
@@ -279,6 +287,7 @@ describe.each([
   test.each([
     ["a INT PRIMARY KEY, b INT", "INSERT INTO f VALUES (1, 1), (2, 2); INSERT INTO f VALUES (1, 3), (3, 3);", "has twice"],
     ["a INT PRIMARY KEY, b INT", "INSERT INTO f VALUES (1, 1); INSERT INTO f VALUES (1, 3);", "has twice"],
+    ["a TEXT", String.raw`INSERT INTO f VALUES ('C:\new\table');`, "backslashes that are not escaped"],
     ["a DATE", "INSERT INTO f VALUES ('never');", "only with a warning"],
     ["a TEXT CHARSET latin1", "/*M!999999\\- sandbox */\n-- Host\n/*!40101 SET NAMES utf8mb4 */;", "was loaded as latin1"],
     ["a TIMESTAMP NULL", "SET time_zone = '+09:00';\n-- Rows\nINSERT INTO f VALUES (NULL);", "were loaded as UTC"],

@@ -9,7 +9,7 @@ import type { Target } from "../target/target.ts";
 import type { Pace } from "../unit.ts";
 import { textOnlyColumns } from "./core/columns.ts";
 import { isOwnDump } from "./core/dump-files.ts";
-import { type Doubt, insertDoubts, listedColumns, resultDoubts, settingDoubts } from "./core/insert-doubts.ts";
+import { type Doubt, escapeDoubts, insertDoubts, listedColumns, resultDoubts, settingDoubts } from "./core/insert-doubts.ts";
 import { rewriteInsert, SqlSplitter, withoutLeadingComments } from "./core/split-sql.ts";
 import { statementBytesMax } from "./dump-contents.ts";
 import { type LoadedDump, saveOffset } from "./loaded-dump.ts";
@@ -72,11 +72,12 @@ export async function loadFile(load: FileLoad, file: DataFile, table: LoadedTabl
       warned.add(key);
     }
   };
+  const isOwn = isOwnDump(dump.metadata.toString("utf8"));
   const expected = {
     // Only MariaDB and MySQL say how many rows a statement had.
     duplicates: target.isTiDB || !table.place.isNew || config.loader.onDuplicateLogical !== "",
     // Skein writes each value exactly, even one that its column holds only with a warning.
-    warnings: isOwnDump(dump.metadata.toString("utf8")),
+    warnings: isOwn,
   };
   let statements: string[] = [];
   let size = 0;
@@ -113,6 +114,7 @@ export async function loadFile(load: FileLoad, file: DataFile, table: LoadedTabl
         throw dmErrors.loadRun([], new Error(`${file.name}: a statement before offset ${begin + endOffset} is not a supported INSERT`));
       }
       await warn(doubtsOf(text));
+      if (!isOwn) await warn(escapeDoubts(text, table));
       refuse?.(text);
       await load.pace?.(signal);
       statements.push(sql + tail);

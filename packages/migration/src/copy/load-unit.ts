@@ -18,7 +18,7 @@ import { openTarget, type Target } from "../target/target.ts";
 import type { Pace, Unit, UnitStatus } from "../unit.ts";
 import { claimPlans } from "./copy-plans.ts";
 import { createCopyStore, createCopyTables, saveAll } from "./copy-store.ts";
-import { type DumpMetadata, isOwnDump, parseMetadata } from "./core/dump-files.ts";
+import { type DumpMetadata, isOfReplica, isOwnDump, parseMetadata } from "./core/dump-files.ts";
 import { inexactValues } from "./core/inexact-values.ts";
 import { etaSeconds, RateMeter } from "./core/rate.ts";
 import { ignoresSnapshots, tableKind } from "./core/row-rules.ts";
@@ -197,6 +197,11 @@ class LoadUnit implements Unit {
 
     const { files, strays } = await readDumpContents(folder, [...sizes.keys()]);
     const warnOfFile = (file: string, reason: string) => this.#warnOfFile(target, file, file, reason, signal);
+    if (config.mode !== "load" && isOfReplica(dump.metadata.toString("utf8")))
+      await warnOfFile(
+        "metadata",
+        "was written on a replica, and its SHOW MASTER STATUS is right only if that replica is the task's source",
+      );
     const tables = await prepareLoadedTables({ config, folder, files, target, flavor, log: this.#log, warnOfFile }, signal);
     const begun = [...done].flatMap(([name, offset]) => (offset > 0 ? (files.get(name) ?? []) : []));
     const filled = new Set(begun.flatMap((file) => (file.kind === "data" ? `${file.schema}\0${file.table}` : [])));

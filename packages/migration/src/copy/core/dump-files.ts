@@ -78,6 +78,9 @@ export function missingData(metadata: string, sizes: ReadonlyMap<string, number>
 
 export const isOwnDump = (metadata: string): boolean => dataLine.test(metadata) || /^Binlog of .* created at /m.test(metadata);
 
+/** Its position is then in the replica's own binlog, and may happen to exist in the primary's too. */
+export const isOfReplica = (metadata: string): boolean => /^SHOW (?:SLAVE|REPLICA) STATUS:/m.test(metadata);
+
 export interface DumpMetadata {
   readonly position: Position;
   /** Set if the dump is not a consistent snapshot: rows may be as new as this. */

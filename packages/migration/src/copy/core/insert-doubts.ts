@@ -63,6 +63,16 @@ export function insertDoubts(
   };
 }
 
+/** For another tool's INSERT. One that escapes with backslashes does so for seven characters only. */
+export function escapeDoubts(statement: ByteString, { schema, table }: FileTable): Doubt[] {
+  for (let at = statement.indexOf("\\"); at >= 0; at = statement.indexOf("\\", at + 2)) {
+    if (`0nrZ\\'"`.includes(statement.charAt(at + 1))) continue;
+    const own = quoteTable(schema, table);
+    return [{ key: `${own} escapes`, reason: `seems to have backslashes that are not escaped, which changes the text of ${own}` }];
+  }
+  return [];
+}
+
 /** For a SET statement of a data file. The loader writes in UTC, and passes text on as bytes. */
 export function settingDoubts(statement: ByteString, { schema, table, definition: { columns } }: FileTable): Doubt[] {
   const own = quoteTable(schema, table);
