@@ -14,8 +14,12 @@ type Role = "receiving" | "resting" | "primary";
 
 /** "primary" also for a replica that logs what it receives. */
 export async function unloggedReplicaRole(source: Connection, signal: AbortSignal): Promise<Role> {
+  return (await logsReceived(source, signal)) ? "primary" : await replicaRole(source, signal);
+}
+
+export async function logsReceived(source: Connection, signal: AbortSignal): Promise<boolean> {
   const settings = [await variable(source, "log_slave_updates", signal), await variable(source, "log_replica_updates", signal)];
-  return settings.includes("OFF") ? await replicaRole(source, signal) : "primary";
+  return !settings.includes("OFF");
 }
 
 export function replicaRole(server: Connection, signal: AbortSignal): Promise<Role> {

@@ -18,6 +18,7 @@ import type { SubtaskConfig } from "../config/subtask-config.ts";
 import { endpointOf } from "../endpoint.ts";
 import { dmErrors } from "../errors.ts";
 import { galeraCluster, landmarkOf, readSourceLog } from "../relay/source-log.ts";
+import { beyondBinlogState } from "../sync/core/binlog-state.ts";
 import type { Landmark } from "../target/checkpoint-store.ts";
 import type { CopyRun } from "./copy-run.ts";
 import type { Admission } from "./source-link.ts";
@@ -60,17 +61,19 @@ export function createAdmission(run: CopyRun, begin: Position, owner: string | u
     const lows = isReplicated ? run.tables.flatMap(({ row }) => (row.state === "copying" ? (row.low?.gtidSet ?? []) : [])) : [];
     const needed = lows.reduce((all, set) => gtidSetUnion(all, set), begin.gtidSet);
     for (let waits = 0; ; waits++) {
-      const lacking = gtidSetSubtract(needed, await appliedGtids(connection, signal));
-      if (lacking.isEmpty) return;
-      if (waits === waitCountMax) throw dmErrors.sourceBehind([server, lacking.toString()]);
+      const lacking = await lackedGtids(connection, needed, signal);
+      if (lacking === "") return;
+      if (waits === waitCountMax) throw dmErrors.sourceBehind([server, lacking]);
       await run.world.clock.sleep(waitMs, signal);
     }
   };
 }
 
-/** A MariaDB replica need not log what it applies. */
-async function appliedGtids(connection: Connection, signal: AbortSignal): Promise<GtidSet> {
+async function lackedGtids(connection: Connection, needed: GtidSet, signal: AbortSignal): Promise<string> {
   const { flavor } = connection;
-  const sets = flavor === "mysql" ? "@@GLOBAL.gtid_executed" : "CONCAT_WS(',', @@GLOBAL.gtid_binlog_pos, @@GLOBAL.gtid_slave_pos)";
-  return parseGtidSet((await connection.query(`SELECT ${sets}`, signal)).rows[0]?.[0] ?? "", flavor);
+  // A MariaDB replica need not log what it applies.
+  const sets = flavor === "mysql" ? "@@GLOBAL.gtid_executed" : "@@GLOBAL.gtid_slave_pos, @@GLOBAL.gtid_binlog_state";
+  const [applied, state] = (await connection.query(`SELECT ${sets}`, signal)).rows[0] ?? [];
+  const lacking = gtidSetSubtract(needed, parseGtidSet(applied ?? "", flavor)).toString();
+  return flavor === "mysql" ? lacking : beyondBinlogState(lacking, state ?? "").join();
 }

@@ -461,6 +461,13 @@ export const unitErrors = {
     "Please grant SELECT on it, then pause and resume the task.",
     { level: "medium" },
   ),
+  sourceReplaced: syncUnit(
+    36193,
+    (former: string, present: string) =>
+      `server ${present} has taken the place of server ${former} as the source; rows may differ if the two were not equal, or if its binlog has a gap`,
+    "Replication continues. When the source can take the load, please run `validation repair --all-rows`, which clears this warning if all rows are equal.",
+    { level: "medium", scope: "upstream" },
+  ),
   rowCountsDiffer: syncUnit(
     36188,
     (table: string, source: number, target: number) => `${table} has ${target} rows in the target, but ${source} in the source`,

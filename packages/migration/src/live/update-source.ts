@@ -1,4 +1,5 @@
 /** `operate-source update`: a new address, account or certificate for a source, whose tasks then continue from their checkpoints. */
+
 import type { World } from "@skein/base";
 import { currentPosition, gtidSetSubtract, logOwner, parseGtidSet, quoteText } from "@skein/mysql";
 import { dbConfigOf, type SourceConfig } from "../config/source-config.ts";
@@ -8,6 +9,7 @@ import { dmErrors } from "../errors.ts";
 import { workerOf } from "../master/core/scheduler.ts";
 import { probeSource } from "../master/source-setup.ts";
 import { subtasksOf } from "../master/stored-configs.ts";
+import { beyondBinlogState } from "../sync/core/binlog-state.ts";
 import type { CommonWorkerResponse } from "../wire/messages.ts";
 import { connect, metaName, rowsIfThere } from "./servers.ts";
 import { type Leading, reload } from "./update-task.ts";
@@ -49,6 +51,9 @@ async function whyUnfit(world: World, config: SubtaskConfig, signal: AbortSignal
   if ((JSON.parse(info) as { readonly server?: string } | null)?.server === (await logOwner(source, signal))) return null;
   const { gtidSet } = await currentPosition(source, signal);
   if (!config.enableGtid || gtidSet === null) return "its checkpoint is a position in another server's binlog";
-  const missing = gtidSetSubtract(parseGtidSet(gtids, source.flavor), gtidSet);
-  return missing.isEmpty ? null : `that server lacks ${missing.toString()}, which the target already has`;
+  const missing =
+    source.flavor === "mariadb"
+      ? beyondBinlogState(gtids, (await source.query("SELECT @@GLOBAL.gtid_binlog_state", signal)).rows[0]?.[0] ?? "").join()
+      : gtidSetSubtract(parseGtidSet(gtids, "mysql"), gtidSet).toString();
+  return missing === "" ? null : `that server lacks ${missing}, which the target already has`;
 }

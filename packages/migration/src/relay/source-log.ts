@@ -1,4 +1,5 @@
 /** Compares a relay log with the binlog that the source has now. */
+
 import type { World } from "@skein/base";
 import {
   type BinlogFileFacts,
@@ -18,6 +19,7 @@ import {
 } from "@skein/mysql";
 import type { SourceConfig } from "../config/source-config.ts";
 import { dmErrors } from "../errors.ts";
+import { beyondBinlogState } from "../sync/core/binlog-state.ts";
 import type { Landmark } from "../target/checkpoint-store.ts";
 import type { Segment } from "./segment.ts";
 
@@ -28,6 +30,7 @@ export interface SourceLog {
   /** The server's part of a segment's name. */
   readonly server: string;
   readonly files: readonly BinlogFileFacts[];
+  readonly unlogged: string;
 }
 
 export async function readSourceLog(world: World, endpoint: MysqlEndpoint, signal: AbortSignal): Promise<SourceLog> {
@@ -35,7 +38,16 @@ export async function readSourceLog(world: World, endpoint: MysqlEndpoint, signa
   const { flavor } = connection;
   const owner = await logOwner(connection, signal);
   const domain = flavor === "mariadb" ? `${(await connection.query("SELECT @@GLOBAL.gtid_domain_id", signal)).rows[0]?.[0]}-` : "";
-  return { endpoint, flavor, owner, server: domain + owner, files: await listBinlogs(connection, signal) };
+  const unlogged = await unloggedGtids(connection, owner, signal);
+  return { endpoint, flavor, owner, server: domain + owner, unlogged, files: await listBinlogs(connection, signal) };
+}
+
+/** Other servers' transactions that this one has, but not in its binlog. They are all that is left of a spell as a replica. */
+async function unloggedGtids(connection: Connection, owner: string, signal: AbortSignal): Promise<string> {
+  const read = async (name: string) => (await connection.query(`SELECT @@GLOBAL.${name}`, signal)).rows[0]?.[0] ?? "";
+  if (connection.flavor === "mariadb") return beyondBinlogState(await read("gtid_slave_pos"), await read("gtid_binlog_state")).join();
+  const purged = (await read("gtid_purged")).split(/,\s*/);
+  return purged.filter((gtids) => !gtids.startsWith(owner)).join();
 }
 
 /** For display. The GTIDs may be a little newer than the offset, because an exact set can make a busy MariaDB read a whole file. */
@@ -66,7 +78,9 @@ export async function continues(world: World, log: SourceLog, segment: Segment, 
 /** Undefined if the source has no binlog. */
 export async function landmarkOf(world: World, log: SourceLog, signal: AbortSignal): Promise<Landmark | undefined> {
   const last = log.files.at(-1);
-  return last && { owner: log.owner, ...last, createdSeconds: await createdSecondsOf(world, log, last.file, signal) };
+  return (
+    last && { owner: log.owner, unlogged: log.unlogged, ...last, createdSeconds: await createdSecondsOf(world, log, last.file, signal) }
+  );
 }
 
 /** The time of a file's first event; 0 if the source sends none. */

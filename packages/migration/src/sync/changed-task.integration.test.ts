@@ -96,6 +96,15 @@ test.each([
   },
 );
 
+test("does not read a table on a MariaDB server that has other transactions under the copy's numbers", async () => {
+  await using first = await startMariadb(world);
+  await using diverged = await startMariadb(world);
+  for (const source of [diverged, first]) await prepare(source, other, { copied: twoRows, logged: "DO 0" });
+  await diverged.sql("DELETE FROM d.t");
+  await other.sql("UPDATE dm_meta.task_copy_table SET state = 'copying', high_file = NULL WHERE cp_table = 't'");
+  await expect(copyWith(testSubtask(diverged, other, { mode: "full" }))).rejects.toMatchObject({ code: 32031 });
+});
+
 test("becomes incremental only after it has passed the copy", async () => {
   const incremental = await prepare(mariadb, other, { copied: twoRows, logged: "DELETE FROM t LIMIT 1" });
   const config = { ...incremental, mode: "all" as const };

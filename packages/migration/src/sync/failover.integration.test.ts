@@ -12,6 +12,7 @@ import { createLoadUnit } from "../copy/load-unit.ts";
 import { endpointOf } from "../endpoint.ts";
 import { testSubtask } from "../testing/subtask.ts";
 import type { CopyWatermarks } from "./tables.ts";
+import { catchUp, doubtsOf, prepare } from "./testing/history.ts";
 import { contents, expectEqual, hasStarted, never, start, synced, world } from "./testing/running-unit.ts";
 
 const families = [
@@ -22,18 +23,32 @@ const families = [
 /** A primary and its replica, whose binlog file names sort before the primary's. */
 async function startPair(start: typeof startMariadb, options: DatabaseServerOptions = {}) {
   const first = await start(world, { ...options, gtid: true, settings: { "log-bin": "second-half" } });
-  const second = await start(world, { ...options, gtid: true, password: first.password, settings: { "log-bin": "first-half" } });
+  const second = await start(world, {
+    ...options,
+    gtid: true,
+    password: first.password,
+    settings: { ...options.settings, "log-bin": "first-half" },
+  });
+  await follow({ first, second });
+  return { first, second };
+}
+
+interface Pair {
+  readonly first: DatabaseServer;
+  readonly second: DatabaseServer;
+}
+
+async function follow({ first, second }: Pair): Promise<void> {
   const account = `='${first.user}', `;
   if (first.family === "mariadb") {
     await second.sql(
-      `SET GLOBAL gtid_slave_pos = ''; CHANGE MASTER TO MASTER_HOST='127.0.0.1', MASTER_PORT=${first.port}, MASTER_USER${account}MASTER_PASSWORD='${first.password}', MASTER_USE_GTID=slave_pos; START SLAVE`,
+      `CHANGE MASTER TO MASTER_HOST='127.0.0.1', MASTER_PORT=${first.port}, MASTER_USER${account}MASTER_PASSWORD='${first.password}', MASTER_USE_GTID=slave_pos; START SLAVE`,
     );
   } else {
     await second.sql(
       `CHANGE REPLICATION SOURCE TO SOURCE_HOST='127.0.0.1', SOURCE_PORT=${first.port}, SOURCE_USER${account}SOURCE_PASSWORD='${first.password}', SOURCE_AUTO_POSITION=1, GET_SOURCE_PUBLIC_KEY=1; START REPLICA`,
     );
   }
-  return { first, second };
 }
 
 async function positionOf(server: DatabaseServer): Promise<Position> {
@@ -42,7 +57,7 @@ async function positionOf(server: DatabaseServer): Promise<Position> {
 }
 
 /** Waits for the replica to catch up, then promotes it. */
-async function promote({ first, second }: { readonly first: DatabaseServer; readonly second: DatabaseServer }): Promise<void> {
+async function promote({ first, second }: Pair): Promise<void> {
   const { gtidSet } = await positionOf(first);
   const wait = first.family === "mariadb" ? "MASTER_GTID_WAIT" : "WAIT_FOR_EXECUTED_GTID_SET";
   const [answer] = await second.sql(`SELECT ${wait}('${gtidSet?.toString() ?? ""}', 60) a`);
@@ -101,9 +116,25 @@ describe.each(families)("%s: the source fails over to a replica with other file 
       expect(await expectEqual(pair.second, target, "f")).toBe(5);
       const status = after.unit.status();
       expect(status.kind === "Sync" && status.sync.syncerBinlog).toMatch(/first-half/);
+      expect(status).toMatchObject({ sync: { warnings: expect.arrayContaining([expect.objectContaining({ code: 36193 })]) } });
     } finally {
       await after.kill();
     }
+  });
+
+  test("what the source received without logging it while the task was stopped is a warning, and what it received earlier is none", async () => {
+    const pair = await startPair(startServer, { settings: { "log-slave-updates": "0" } });
+    await using first = pair.first;
+    await using second = pair.second;
+    await using target = await startMariadb(world);
+    await first.sql("CREATE TABLE mysql.earlier (a INT)");
+    await promote(pair);
+    const config = testSubtask(second, target);
+    for (const run of [1, 2]) expect(await doubtsOf(config), `run ${run}`).toEqual([]);
+    await first.sql("INSERT mysql.earlier VALUES (1)");
+    await follow(pair);
+    await promote(pair);
+    expect(await doubtsOf(config)).toMatchObject([{ code: 36184 }]);
   });
 
   test("a task follows the address while the old server stays up, or says that its files are another server's", async () => {
@@ -208,10 +239,10 @@ test("a MySQL server that takes the source's place is reported while it lacks ap
     return status.kind === "Sync" ? status.sync.warnings?.map(({ code }) => code) : null;
   };
   try {
-    await expect.poll(codes, { timeout: 30_000 }).toEqual([36157]);
+    await expect.poll(codes, { timeout: 30_000 }).toEqual([36193, 36157]);
     const status = after.unit.status();
-    expect(status.kind === "Sync" && status.sync.warnings?.[0]?.detail).toContain(copy.end.gtidSet?.toString());
-    const stored = () => target.sql("SELECT warning FROM dm_meta.behind_row_warning");
+    expect(status.kind === "Sync" && status.sync.warnings?.[1]?.detail).toContain(copy.end.gtidSet?.toString());
+    const stored = () => target.sql("SELECT warning FROM dm_meta.behind_row_warning WHERE warning NOT LIKE '%has taken the place of%'");
     await expect.poll(stored, { timeout: 30_000 }).toHaveLength(1);
     // A stream cannot be opened once the server has purged transactions that it asks for.
     const streams = () =>
@@ -219,7 +250,7 @@ test("a MySQL server that takes the source's place is reported while it lacks ap
     await expect.poll(streams, { timeout: 30_000 }).not.toHaveLength(0);
     await second.sql(`SET GLOBAL gtid_purged = '+${copy.end.gtidSet?.toString()}'`);
     // The server now has them all, but not in a binlog, and the stream has yet to pass the last.
-    await expect.poll(codes, { timeout: 30_000 }).toEqual([36186]);
+    await expect.poll(codes, { timeout: 30_000 }).toEqual([36193, 36186]);
     await expect.poll(stored, { timeout: 30_000 }).toEqual([{ warning: expect.stringContaining("only in gtid_purged") }]);
   } finally {
     await after.kill();
@@ -255,4 +286,17 @@ test("where MariaDB's numbers go back, rows arrive once, and a copy that this le
   await write(9, 600);
   const twice = copyAt(again, await positionOf(source));
   expect((await start({ ...config, name: "twice" }, "w1", world, twice).ended).error).toMatchObject({ code: 36154 });
+});
+
+test("a copy's positions hide no changes once the task has a checkpoint in another server's files", async () => {
+  await using source = await startMariadb(world);
+  await using target = await startMariadb(world);
+  const config = await prepare(source, target, { copied: "CREATE TABLE t (id INT PRIMARY KEY)", logged: "DO 0" });
+  await catchUp(config);
+  await source.sql("INSERT d.t VALUES (1)");
+  const low = await positionOf(source);
+  const landmark = { owner: "another", file: low.file, sizeBytes: low.offset, createdSeconds: 0 };
+  const table = (schema: string) => (schema === "d" ? { low, high: low, definition: null } : null);
+  await catchUp(config, world, { lowest: low, end: low, landmark, table });
+  expect(await expectEqual(source, target, "d")).toBe(1);
 });

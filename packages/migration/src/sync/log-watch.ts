@@ -1,6 +1,6 @@
 /**
  * Notices that the source has reset its binlog or lost its end (SPEC.md S29). It then uses positions and GTIDs again, and new transactions
- * would pass for applied ones. Also notices a failover to a MySQL server that is behind, which streams without complaint.
+ * would pass for applied ones. Also notices a failover, after which the stream goes on whatever rows the new server has.
  */
 
 import type { World } from "@skein/base";
@@ -21,9 +21,9 @@ import {
   type Position,
   parseGtidSet,
 } from "@skein/mysql";
-import { replicatedChangeProblems } from "../check/replicated-changes.ts";
+import { logsReceived, replicatedChangeProblems } from "../check/replicated-changes.ts";
 import { dmErrors, isServerFault } from "../errors.ts";
-import { createdSecondsOf, landmarkOf, readSourceLog, type SourceLog } from "../relay/source-log.ts";
+import { createdSecondsOf, galeraCluster, landmarkOf, readSourceLog, type SourceLog } from "../relay/source-log.ts";
 import type { Landmark } from "../target/checkpoint-store.ts";
 import type { LogOrder } from "./core/log-order.ts";
 import type { RowWarnings } from "./row-warnings.ts";
@@ -75,17 +75,9 @@ export class LogWatch {
     const beyond = watermarks.filter((mark) => comparePositions(mark, { file: now.file, offset: now.sizeBytes, gtidSet: null }) > 0);
     if (beyond[0] !== undefined && (order.by === "file" || (await this.#reuses(beyond, log, "through", signal))))
       throw dmErrors.logReset([formatPosition(beyond[0])]);
-    if (known !== null && known.owner !== log.owner && log.flavor === "mysql") {
-      // The copy has brought transactions that replication has yet to pass.
-      const sets = [this.#options.applied(), ...watermarks].flatMap(({ gtidSet }) => gtidSet ?? []);
-      // Before the new landmark is kept, since no later run notices the change of server.
-      if (sets.length > 0)
-        await this.#warnOfMissing(
-          sets.reduce((all, set) => gtidSetUnion(all, set)),
-          log,
-          signal,
-        );
-    }
+    // Before the new landmark is kept, since no later run notices the change.
+    if (known?.owner === log.owner) await this.#warnOfReceived(known, log, signal);
+    else if (known !== null) await this.#warnOfFailover(known, log, watermarks, signal);
     this.#note(now);
   }
 
@@ -146,9 +138,24 @@ export class LogWatch {
     else if (applied().file === this.#landmark?.file) warnings.raise("imported", () => dmErrors.importedUnlogged([missing.toString()]));
   }
 
-  async #warnOfMissing(applied: GtidSet, log: SourceLog, signal: AbortSignal): Promise<void> {
+  /** The source may have been a replica, and been promoted again, while nobody looked. */
+  async #warnOfReceived(known: Landmark, { unlogged, flavor }: SourceLog, signal: AbortSignal): Promise<void> {
+    const { world, endpoint, warnings } = this.#options;
+    if (gtidSetSubtract(parseGtidSet(unlogged, flavor), parseGtidSet(known.unlogged ?? unlogged, flavor)).isEmpty) return;
+    await using source = await openConnection(world, endpoint, { mode: "text", signal });
+    // Otherwise they were filtered out, or their files were purged.
+    if (!(await logsReceived(source, signal))) warnings.raise("unlogged", () => dmErrors.receivedUnlogged([]));
+  }
+
+  /** GTIDs do not show a replica's filters, skipped transactions or writes of its own, nor what was applied ahead of the checkpoint. */
+  async #warnOfFailover(known: Landmark, log: SourceLog, watermarks: readonly Position[], signal: AbortSignal): Promise<void> {
     const { world, endpoint, warnings } = this.#options;
     await using source = await openConnection(world, endpoint, { mode: "text", signal });
+    if ((await galeraCluster(source, signal)) === null) warnings.raise("replaced", () => dmErrors.sourceReplaced([known.owner, log.owner]));
+    // The copy has brought transactions that replication has yet to pass.
+    const sets = [this.#options.applied(), ...watermarks].flatMap(({ gtidSet }) => gtidSet ?? []);
+    if (log.flavor !== "mysql" || sets.length === 0) return;
+    const applied = sets.reduce((all, set) => gtidSetUnion(all, set));
     const gtids = gtidSetSubtract(applied, await spentGtids(source, log, "through", signal));
     this.#unconfirmed = gtids.isEmpty ? null : gtids;
     if (gtids.isEmpty) warnings.withdraw(warningKey);

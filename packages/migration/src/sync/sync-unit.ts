@@ -294,7 +294,9 @@ class Syncer implements SyncUnit {
     store.keep({ overlapEnd, setback: order.setback, temporaryTables, mode: config.mode });
     const uncompared = stored.global?.alteredTables ?? [];
     const altered = syncer.compareRows !== false ? new ComparisonQueue(uncompared, (alteredTables) => store.keep({ alteredTables })) : null;
-    const watermarks = watermarksOf(copy);
+    // After `--start-time` on another server, the copy's files and offsets would pass for that server's.
+    const placedCopy = order.by === "file" && (copy?.landmark?.owner ?? server) !== server ? null : copy;
+    const watermarks = watermarksOf(placedCopy);
     const endpoint = endpointOf(config.from);
     const logWatch = new LogWatch({
       world,
@@ -350,11 +352,11 @@ class Syncer implements SyncUnit {
       expressionFilter,
       online,
       saved: structures.saved,
-      copy,
+      copy: placedCopy,
     });
     this.#reader = null;
     await shards?.enrol(tables, signal);
-    const doubts = new RowDoubts({ config, warnings, altered, copy, tables });
+    const doubts = new RowDoubts({ config, warnings, altered, copy: placedCopy, tables });
     const applier = new Applier({
       world,
       target,

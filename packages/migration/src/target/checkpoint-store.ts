@@ -20,6 +20,8 @@ export interface Landmark {
   readonly sizeBytes: number;
   /** 0 if unknown. */
   readonly createdSeconds: number;
+  /** See `unloggedGtids`. */
+  readonly unlogged?: string | undefined;
 }
 
 /** What the global row holds besides its positions. */
