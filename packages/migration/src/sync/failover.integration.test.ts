@@ -300,3 +300,44 @@ test("a copy's positions hide no changes once the task has a checkpoint in anoth
   await catchUp(config, world, { lowest: low, end: low, landmark, table });
   expect(await expectEqual(source, target, "d")).toBe(1);
 });
+
+test("a stream that reconnects to another server forgets the old one's files", async () => {
+  const pair = await startPair(startMariadb);
+  await using first = pair.first;
+  await using second = pair.second;
+  await using target = await startMariadb(world);
+  let primary = first;
+  const config = { ...(await prepare(first, target, { copied: "DO 0", logged: "CREATE TABLE a (n INT)" })), enableGtid: true };
+  const running = start(config, "w1", { ...withMovingAddress(first, () => primary), clock: world.clock });
+  try {
+    await synced(running, config);
+    await promote(pair);
+    primary = second;
+    await first.kill("SIGKILL");
+    await second.sql("CREATE TABLE d.b (n INT); INSERT d.b VALUES (1)");
+    await synced(running, { ...config, from: testSubtask(second, target).from });
+    expect(await expectEqual(second, target, "d")).toBe(1);
+  } finally {
+    await running.kill();
+  }
+});
+
+test("a task notices that the target's address has moved to a replica, and continues from its checkpoint", async () => {
+  const pair = await startPair(startMariadb);
+  await using first = pair.first;
+  await using second = pair.second;
+  await using source = await startMariadb(world);
+  let primary = first;
+  const moving = withMovingAddress(first, () => primary);
+  const usual = await prepare(source, first, { copied: "CREATE TABLE t (n INT)", logged: "INSERT t VALUES (1)" });
+  const config = { ...usual, syncer: { ...usual.syncer, workerCount: 1 } };
+  const running = start(config, "w1", moving);
+  await synced(running, config);
+  await promote(pair);
+  await source.sql("INSERT d.t VALUES (2)");
+  await synced(running, config);
+  primary = second;
+  expect((await running.ended).error).toMatchObject({ code: 36180 });
+  await catchUp({ ...config, to: testSubtask(source, second).to });
+  expect(await expectEqual(source, second, "d")).toBe(2);
+});

@@ -32,6 +32,12 @@ export interface PreparedRows {
   readonly mayBeUndone: boolean;
 }
 
+interface LogOrigin {
+  readonly relay: (() => Relay | null) | undefined;
+  /** The server whose files the positions name. */
+  readonly owner?: string;
+}
+
 /** Servers do not count this id as a replica, so it disconnects no other. */
 const readerServerId = 0;
 
@@ -39,10 +45,10 @@ export class LogHistory {
   readonly #world: World;
   readonly #endpoint: MysqlEndpoint;
   readonly #source: () => Promise<Connection>;
-  readonly #relay: (() => Relay | null) | undefined;
+  readonly #origin: LogOrigin;
 
-  constructor(world: World, endpoint: MysqlEndpoint, source: () => Promise<Connection>, relay?: () => Relay | null) {
-    this.#relay = relay;
+  constructor(world: World, endpoint: MysqlEndpoint, source: () => Promise<Connection>, origin: LogOrigin = { relay: undefined }) {
+    this.#origin = origin;
     this.#world = world;
     this.#endpoint = endpoint;
     this.#source = source;
@@ -74,7 +80,7 @@ export class LogHistory {
   async #findPrepared(xid: string, end: Position, signal: AbortSignal): Promise<Position | null> {
     const inSource = (await listBinlogs(await this.#source(), signal)).map(({ file }) => file);
     // A relay log may still have files that the source has purged.
-    const segment = this.#relay?.()?.segment ?? null;
+    const segment = this.#origin.relay?.()?.segment ?? null;
     const inRelay = segment === null ? [] : await binlogsIn(this.#world, segment.path);
     const files = [...inRelay.filter((file) => !inSource.includes(file)), ...inSource];
     // Usually it was prepared a moment before: the newest file comes first.
@@ -115,7 +121,7 @@ export class LogHistory {
   }
 
   async *#read(start: Position, signal: AbortSignal, by: "position" | "gtid" = "position"): AsyncGenerator<BinlogEvent, void, void> {
-    const options = { serverId: readerServerId, start, by, untilEnd: true, relay: this.#relay, signal } as const;
+    const options = { serverId: readerServerId, start, by, untilEnd: true, ...this.#origin, signal } as const;
     for await (const events of openRelayedStream(this.#world, this.#endpoint, options)) yield* events;
   }
 }

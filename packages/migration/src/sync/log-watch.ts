@@ -38,6 +38,8 @@ export interface LogWatchOptions {
   readonly landmark: Landmark | null;
   readonly keep: (landmark: Landmark) => void;
   readonly applied: () => Position;
+  /** Told which server the source is, before the events of a new connection. */
+  readonly onReconnected: (owner: string) => void;
   readonly warnings: Pick<RowWarnings, "raise" | "withdraw">;
 }
 
@@ -92,6 +94,7 @@ export class LogWatch {
       if (this.#isUnchecked) {
         this.#isUnchecked = false;
         await this.check([], signal);
+        if (this.#landmark !== null) this.#options.onReconnected(this.#landmark.owner);
       }
       yield events;
     }

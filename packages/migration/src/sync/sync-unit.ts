@@ -298,6 +298,13 @@ class Syncer implements SyncUnit {
     const placedCopy = order.by === "file" && (copy?.landmark?.owner ?? server) !== server ? null : copy;
     const watermarks = watermarksOf(placedCopy);
     const endpoint = endpointOf(config.from);
+    let hasMoved = false;
+    // Much of a run's state is in files and offsets of its server.
+    const move = () => {
+      log.warn("replication starts again, since the source's address leads to another server");
+      hasMoved = true;
+      this.#reader?.stop();
+    };
     const logWatch = new LogWatch({
       world,
       endpoint,
@@ -306,6 +313,9 @@ class Syncer implements SyncUnit {
       landmark: isAnew ? null : ((stored.global ?? copy)?.landmark ?? null),
       keep: (landmark) => store.keep({ landmark }),
       applied: () => this.#applier?.applied ?? start,
+      onReconnected: (owner) => {
+        if (owner !== server) move();
+      },
       warnings,
     });
     await logWatch.check(watermarks, signal);
@@ -326,7 +336,7 @@ class Syncer implements SyncUnit {
       nowMs: () => this.#world.clock.nowMs(),
       isMariadb: flavor === "mariadb",
     });
-    const history = new LogHistory(world, endpoint, () => this.#source.get(signal), this.#options.relay);
+    const history = new LogHistory(world, endpoint, () => this.#source.get(signal), { relay: this.#options.relay, owner: server });
     const loaded = config.mode === "load&sync" && stored.global === null ? copy : earlierCopy;
     if (loaded !== null) await warnOfUncopiedTables({ source, history, filter, copy: loaded, start, warnings }, signal);
     const position = () => this.#reader?.position ?? start;
@@ -458,13 +468,10 @@ class Syncer implements SyncUnit {
     const watched = { world, log, config, subtasks, warnings, target, router, eventFilter, tables, hasApplied, pace };
     const rowGuard = altered === null ? null : new RowGuard({ ...watched, altered }, this.#rowGuard);
     this.#rowGuard = rowGuard;
-    let hasMoved = false;
     const guards = [
       async (s: AbortSignal) => {
         await untilSourceMoves({ world, endpoint, source: this.#source, hasApplied: (end) => order.reaches(applier.applied, end) }, s);
-        log.warn("replication starts again, since the source's address leads to another server");
-        hasMoved = true;
-        reader.stop();
+        move();
       },
       (s: AbortSignal) => this.#definitions.watch(replication, s),
       (s: AbortSignal) => logWatch.watch(s),

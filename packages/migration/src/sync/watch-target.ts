@@ -1,4 +1,4 @@
-/** Looks for triggers and events in the target. No statement of the source announces one, and it does harm also while replication is behind. */
+/** Looks for triggers and events in the target, and for another server at its address. They do harm also while replication is behind. */
 import type { CodedError } from "@skein/base";
 import { writtenTableRisks } from "../check/target-contents.ts";
 import { textOf } from "../target/core/meta-tables.ts";
@@ -21,6 +21,7 @@ const rhythm = { pauseMsMin: 5000, pauseFactor: 100 };
 export function watchTarget(watch: TargetWatch, signal: AbortSignal): Promise<never> {
   const { target, foldName, written, report } = watch;
   const look = async () => {
+    await target.confirmAddress(signal);
     const { sameTables, programs } = await writtenTableRisks(target, written(), foldName, signal, textOf);
     report([...sameTables, ...programs]);
   };

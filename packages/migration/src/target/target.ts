@@ -24,7 +24,7 @@ import { fixedSession } from "../endpoint.ts";
 import { dmErrors } from "../errors.ts";
 import { Control, ignoreServerRefusal, useExplicitTimestamps } from "./control.ts";
 import { classifyTargetErrno, isIgnorableDdlErrno, statementHead } from "./core/classify.ts";
-import { type CommitMark, CommitMarks } from "./core/commit-marks.ts";
+import { type CommitMark, CommitMarks, type MarkCheck } from "./core/commit-marks.ts";
 import { createFenceTables, createMetaSchema, metaTable, metaTableSuffixes, nameLiteral, textLiteral, textOf } from "./core/meta-tables.ts";
 import { strictMode } from "./core/strictness.ts";
 import { executeDdl } from "./execute-ddl.ts";
@@ -103,6 +103,11 @@ export interface Target extends AsyncDisposable {
   takeOver(signal?: AbortSignal): Promise<number>;
   /** Throws 36180 if the target has lost commits of this epoch. Transactions check that by themselves. Does not retry. */
   confirmCommits(signal: AbortSignal): Promise<void>;
+  /**
+   * The same for the server that a new connection reaches, since a name or a proxy may move while the old server keeps its connections.
+   * It checks the commits up to the previous call, which gives the nodes of a cluster time to get them.
+   */
+  confirmAddress(signal: AbortSignal): Promise<void>;
   /** Reads, outside of transactions. */
   query(sql: string, signal?: AbortSignal): Promise<ResultSet>;
   /**
@@ -199,6 +204,7 @@ class FencedTarget implements Target {
   readonly #epochQuery: string;
   #epoch = 0;
   #marks: CommitMarks;
+  #addressCheck: MarkCheck | null = null;
   #retryCount = 0;
   #lastRetry = "";
 
@@ -263,6 +269,14 @@ class FencedTarget implements Target {
 
   async confirmCommits(signal: AbortSignal): Promise<void> {
     await this.#control.run((control) => this.#checkMarks(control, signal), signal);
+  }
+
+  async confirmAddress(signal: AbortSignal): Promise<void> {
+    const check = this.#addressCheck;
+    this.#addressCheck = this.#marks.check();
+    if (check === null) return;
+    await using fresh = await openControl(this.#world, this.#config, signal);
+    await this.#checkMarks(fresh, signal, check);
   }
 
   query(sql: string, signal: AbortSignal = this.#options.signal): Promise<ResultSet> {
@@ -494,8 +508,7 @@ class FencedTarget implements Target {
     this.#checkEpoch(epoch);
   }
 
-  async #checkMarks(connection: Connection, signal: AbortSignal): Promise<void> {
-    const check = this.#marks.check();
+  async #checkMarks(connection: Connection, signal: AbortSignal, check = this.#marks.check()): Promise<void> {
     const { rows } = await connection.query(check.sql, signal).catch((error: unknown) => {
       if (isMissingTable(error)) return { rows: [] };
       throw error;

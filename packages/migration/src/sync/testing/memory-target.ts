@@ -199,6 +199,8 @@ export class MemoryTarget implements Target {
   async ensure(): Promise<void> {}
   async confirmCommits(): Promise<void> {}
 
+  async confirmAddress(): Promise<void> {}
+
   queryTable(sql: string): Promise<ResultSet> {
     return this.query(sql);
   }
