@@ -172,6 +172,15 @@ test("the task file still updates a task that was cut back, and no table is adde
   expect(await updateTask(withCrm, { noHistory: true, dryRun: true })).toMatchObject({ result: true });
 });
 
+test("a task that was cut back copies the tables that a restart adds", async () => {
+  const { source, target, dmctl, shows, startTask } = migration;
+  await source.sql("CREATE DATABASE hr; CREATE TABLE hr.desk (id INT PRIMARY KEY); INSERT hr.desk VALUES (1)");
+  await dmctl("stop-task t");
+  expect(await startTask((text) => text.replace("[shop]", "[shop, hr]"))).toMatchObject({ result: true });
+  await shows("query-status t", '"synced": true');
+  expect(await target.sql("SELECT id FROM hr.desk")).toEqual([{ id: "1" }]);
+});
+
 test("writes on either side during the hook are not lost silently", async () => {
   const { source, target, dmctl } = migration;
   expect(await dmctl("cutover t", "false")).toContain("the hook failed");
@@ -195,4 +204,11 @@ test("another task's cutover names a way back for the same database, a source th
   expect(await dmctl("cutover u --dry-run")).toMatch(/source gone has left the task.*create no tables in store while task t-back runs/s);
   expect(await dmctl("cutover u --reverse=false", "true")).toContain("Verdict: equal");
   expect(await dmctl("cutover u --reverse", "true")).toContain("--reverse is ignored");
+});
+
+test("a task that is started again by hand after its way back has run gets a warning", async () => {
+  const { dmctl, shows, startTask } = migration;
+  for (const task of ["t", "t-back"]) await dmctl(`stop-task ${task}`);
+  expect(await startTask((text) => text)).toMatchObject({ result: true });
+  await shows("query-status t", "36194");
 });

@@ -1,8 +1,10 @@
 /** The second half of a cutover, after the application has moved. It is never undone, only repeated. */
+
 import { formatPosition } from "@skein/mysql";
 import { positionOf } from "../compare/change-log.ts";
 import { openTaskComparison } from "../compare/task-comparison.ts";
 import { dmErrors } from "../errors.ts";
+import { createRowWarningTable, warningStatement } from "../target/row-warning-store.ts";
 import { describeRecord } from "./record.ts";
 import type { RunContext } from "./run-context.ts";
 import { startWayBack } from "./way-back.ts";
@@ -24,6 +26,7 @@ export async function finish(run: RunContext, signal: AbortSignal): Promise<void
     await store.save(record);
     progress.phase = "finishing";
     await faults.at("cutover:finishing");
+    if (record.wayBack !== null && !record.back) await outdateCheckpoint(run, signal);
     if (record.wayBack !== null) await startWayBack(run, record.wayBack, signal);
     await faults.at("cutover:finished");
     await store.save({ ...record, phase: "done", previous: null });
@@ -31,4 +34,10 @@ export async function finish(run: RunContext, signal: AbortSignal): Promise<void
   if (record.lateTables.length > 0)
     throw dmErrors.lateWrites([record.lateTables.join(", "), sourceMarks.map((mark) => formatPosition(positionOf(mark))).join(", ")]);
   progress.verdict = "equal";
+}
+
+/** For whoever starts the task again by hand. A return gives it new records. */
+async function outdateCheckpoint({ task: { subtasks }, servers }: RunContext, signal: AbortSignal): Promise<void> {
+  for (const sql of [createRowWarningTable(subtasks[0]), warningStatement(subtasks[0], "way back", dmErrors.checkpointBeforeCutover([]))])
+    await servers.target.pool.execute(sql, signal);
 }

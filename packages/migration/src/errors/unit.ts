@@ -468,6 +468,12 @@ export const unitErrors = {
     "Replication continues. When the source can take the load, please run `validation repair --all-rows`, which clears this warning if all rows are equal.",
     { level: "medium", scope: "upstream" },
   ),
+  checkpointBeforeCutover: syncUnit(
+    36194,
+    () => "the task continues from before its cutover, so it repeats in the target what the way back wrote to the source",
+    "Please run `validation repair --all-rows` once it is synced, or empty the target's tables and use `start-task --remove-meta`.",
+    { level: "high" },
+  ),
   rowCountsDiffer: syncUnit(
     36188,
     (table: string, source: number, target: number) => `${table} has ${target} rows in the target, but ${source} in the source`,

@@ -1,7 +1,9 @@
 /** The records of added tables in the target: prepared before their copy, and handed to the source when they have caught up. */
+
 import { quoteTable, quoteText } from "@skein/mysql";
+import { createCopyTables } from "../copy/copy-store.ts";
 import { dmErrors } from "../errors.ts";
-import { metaTable, textLiteral } from "../target/core/meta-tables.ts";
+import { metaTable, textLiteral, textOf } from "../target/core/meta-tables.ts";
 import type { Split } from "./core/scopes.ts";
 import { addedIdPrefix, type SavedScope } from "./saved-scopes.ts";
 import { metaName, rowsIfThere } from "./servers.ts";
@@ -11,6 +13,8 @@ import { recordedTables, type Servers, surveyAdded, tablesOf } from "./survey.ts
 export async function prepareCopy(servers: Servers, split: Split, id: string): Promise<void> {
   const { target, config, signal } = servers;
   if ((await recordedTables(servers)).some((each) => each.id === id)) return;
+  // A task that was cut back, or began as an incremental one, has no records of a copy.
+  for (const sql of createCopyTables(config)) await target.execute(textOf(sql), signal);
   const writers = metaName(config, "copy_target");
   const added = await surveyAdded(servers, split);
   await target.execute(`DELETE FROM ${writers} WHERE id LIKE '${addedIdPrefix(config)}%'`, signal);
