@@ -10,7 +10,8 @@ import { createCopyUnit } from "../copy/copy-unit.ts";
 import { createDumpUnit } from "../copy/dump-unit.ts";
 import { createLoadUnit } from "../copy/load-unit.ts";
 import { endpointOf } from "../endpoint.ts";
-import { testSubtask } from "../testing/subtask.ts";
+import { plainStart, testSubtask } from "../testing/subtask.ts";
+import { openUnit } from "../worker/open-unit.ts";
 import type { CopyWatermarks } from "./tables.ts";
 import { catchUp, doubtsOf, prepare } from "./testing/history.ts";
 import { contents, expectEqual, hasStarted, never, start, synced, world } from "./testing/running-unit.ts";
@@ -340,4 +341,21 @@ test("a task notices that the target's address has moved to a replica, and conti
   expect((await running.ended).error).toMatchObject({ code: 36180 });
   await catchUp({ ...config, to: testSubtask(source, second).to });
   expect(await expectEqual(source, second, "d")).toBe(2);
+});
+
+test("--start-time on another server is reported as a change of server, whatever its files are called", async () => {
+  await using source = await startMariadb(world);
+  await using target = await startMariadb(world);
+  const config = testSubtask(source, target);
+  await catchUp(config);
+  await source.sql("SET GLOBAL server_id = @@server_id + 1");
+  const context = { world, config, worker: "w1", signal: never, flagsUsed: async () => {}, streamId: async () => 7 };
+  await using unit = await openUnit("sync", { ...context, start: { ...plainStart, startTime: "2020-01-01 00:00:00" } });
+  const ended = unit.run(never);
+  await expect.poll(() => unit.status(), { timeout: 30_000 }).toMatchObject({ sync: { synced: true } });
+  const status = JSON.stringify(unit.status());
+  await unit.stop(10_000);
+  await ended;
+  expect(status).toContain('"code":36193');
+  expect(status).not.toContain('"code":36171');
 });

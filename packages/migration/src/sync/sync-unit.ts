@@ -286,7 +286,9 @@ class Syncer implements SyncUnit {
       signal,
     );
     const former = isAnew ? stored.global?.position : undefined;
-    if (former !== undefined && comparePositions(start, former) < 0)
+    const formerServer = stored.global?.server ?? server;
+    if (isAnew && formerServer !== server) warnings.raise("replaced", () => dmErrors.sourceReplaced([formerServer, server]));
+    else if (former !== undefined && comparePositions(start, former) < 0)
       warnings.raise("replay", () => dmErrors.replayedChanges([formatPosition(former)]));
     const durationMs = startOptions.safeModeDurationMs;
     const overlapEnd = overlapEndOf({ config, options: startOptions, copy, stored: stored.global, master }, safeUntil);
