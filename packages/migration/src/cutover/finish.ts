@@ -26,7 +26,7 @@ export async function finish(run: RunContext, signal: AbortSignal): Promise<void
     await store.save(record);
     progress.phase = "finishing";
     await faults.at("cutover:finishing");
-    if (record.wayBack !== null && !record.back) await outdateCheckpoint(run, signal);
+    if (record.wayBack !== null && !record.back) await storeRestartWarning(run, signal);
     if (record.wayBack !== null) await startWayBack(run, record.wayBack, signal);
     await faults.at("cutover:finished");
     await store.save({ ...record, phase: "done", previous: null });
@@ -37,7 +37,7 @@ export async function finish(run: RunContext, signal: AbortSignal): Promise<void
 }
 
 /** For whoever starts the task again by hand. A return gives it new records. */
-async function outdateCheckpoint({ task: { subtasks }, servers }: RunContext, signal: AbortSignal): Promise<void> {
+async function storeRestartWarning({ task: { subtasks }, servers }: RunContext, signal: AbortSignal): Promise<void> {
   for (const sql of [createRowWarningTable(subtasks[0]), warningStatement(subtasks[0], "way back", dmErrors.checkpointBeforeCutover([]))])
     await servers.target.pool.execute(sql, signal);
 }

@@ -2,7 +2,9 @@
  * Tells a server that the source's address has left for good from one of several behind a load balancer, or one that follows the new
  * primary: the first no longer gets what the other logs.
  */
+
 import { comparePositions, gtidSetIntersect, type Position } from "@skein/mysql";
+import { lastNumbersOf } from "./binlog-state.ts";
 
 export interface ServerLook {
   readonly server: string;
@@ -28,11 +30,12 @@ export function standingOf(first: Looks, now: Looks): "following" | "unknown" | 
   }
   const shareOf = ({ end, lastGtids }: ServerLook): string => {
     if (goal.flavor === "mysql") return end.gtidSet === null ? "" : gtidSetIntersect(goal, end.gtidSet).toString();
+    const logged = lastNumbersOf(lastGtids.join());
     return goal.gtids
       .map(({ domain, server, sequence }) => {
-        const origin = `${domain}-${server}-`;
-        const last = BigInt(lastGtids.find((gtid) => gtid.startsWith(origin))?.slice(origin.length) ?? 0);
-        return `${origin}${last < sequence ? last : sequence}`;
+        const origin = `${domain}-${server}`;
+        const last = logged.get(origin) ?? 0n;
+        return `${origin}-${last < sequence ? last : sequence}`;
       })
       .join();
   };
