@@ -1,5 +1,7 @@
 import { on, once } from "node:events";
-import { resolve } from "node:path";
+import { mkdtempDisposable, readdir } from "node:fs/promises";
+import { tmpdir } from "node:os";
+import { join, resolve } from "node:path";
 import { expect, test } from "vitest";
 import { nodeWorld } from "./node-world.ts";
 
@@ -31,6 +33,16 @@ test("keeps running when nobody reads its log any more", async () => {
   await Promise.race([heard, child.exited]);
   child.kill("SIGTERM");
   expect(await child.exited).toMatchObject({ code: 0, signal: null });
+});
+
+test("a server that is killed has saved its compiled code for the restart", async () => {
+  await using cache = await mkdtempDisposable(join(tmpdir(), "skein-compile-"));
+  const child = nodeWorld().processes.spawn(process.execPath, [program, "ends well"], { env: { NODE_COMPILE_CACHE: cache.path } });
+  await once(child.stdout ?? process, "data");
+  child.kill("SIGKILL");
+  await child.exited;
+  const entries = await readdir(cache.path, { recursive: true, withFileTypes: true });
+  expect(entries.some((entry) => entry.isFile())).toBe(true);
 });
 
 test.each([

@@ -1,4 +1,5 @@
 /** The edge of a server's process: its log, signals and exit codes. */
+import { flushCompileCache } from "node:module";
 import { createLogger, type LogLevel } from "../logger.ts";
 import { logFile } from "./log-file.ts";
 import { nodeClock, nodeWorld } from "./node-world.ts";
@@ -58,6 +59,8 @@ export async function runServerProcess<C>(options: ServerProcess<C>): Promise<ne
         resolve("signal");
       });
   });
+  // Node saves compiled code only at a clean exit, so a restart after a crash would compile everything again.
+  flushCompileCache();
   const failed = (what: string, error: unknown) => {
     process.stderr.write(`${what}${error instanceof Error ? error.message : String(error)}\n`);
     // A failed start is reported once, even if the log also goes to standard error.
