@@ -9,7 +9,7 @@ import type { ColumnHistory } from "./past-layout.ts";
 type Check = TableDefinition["checks"][number];
 
 const numberedChecks = ({ checks }: TableDefinition): Check[] => checks.filter(({ name }) => /_chk_\d+$/.test(name));
-const byNumber = new Intl.Collator("en", { numeric: true }).compare;
+const byNumber = (a: string, b: string): number => a.localeCompare(b, "en", { numeric: true });
 
 /** Those that stand for the type JSON. */
 export function withJsonChecks(target: TableDefinition): TableDefinition {
