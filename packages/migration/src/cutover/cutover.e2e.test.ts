@@ -181,6 +181,17 @@ test("a task that was cut back copies the tables that a restart adds", async () 
   expect(await target.sql("SELECT id FROM hr.desk")).toEqual([{ id: "1" }]);
 });
 
+test("an abort names the task that has been cut over from the same source meanwhile", async () => {
+  const { source, dmctl, shows, startTask } = migration;
+  await source.sql("CREATE DATABASE blog; CREATE TABLE blog.post (id INT PRIMARY KEY)");
+  expect(await startTask((text) => text.replace("name: t,", "name: v,").replace("[shop]", "[blog]"))).toMatchObject({ result: true });
+  await shows("query-status v", '"synced": true');
+  expect(await dmctl("cutover t", "false")).toContain("the hook failed");
+  expect(await dmctl("cutover v --reverse=false", "true")).toContain("Verdict: equal");
+  expect(await dmctl("cutover t --abort")).toMatch(/Source s is writable again.\nWarning: source s is also the old side of task v\./);
+  await dmctl("stop-task v");
+});
+
 test("writes on either side during the hook are not lost silently", async () => {
   const { source, target, dmctl } = migration;
   expect(await dmctl("cutover t", "false")).toContain("the hook failed");

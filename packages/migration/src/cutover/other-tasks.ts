@@ -5,6 +5,7 @@ import { isIdOfAny } from "../live/saved-scopes.ts";
 import { connect, metaName, rowsIfThere } from "../live/servers.ts";
 import { subtasksOf } from "../master/stored-configs.ts";
 import { backSourceId, backSuffix } from "./core/reverse-task.ts";
+import { openRecord } from "./record.ts";
 import type { RunContext } from "./run-context.ts";
 
 /** `stop-task -s` removes a source from the task, and leaves its rows and its checkpoint. */
@@ -29,4 +30,13 @@ export function warnOfOtherWaysBack({ leader, master, request, task, say }: RunC
       if (shared.length > 0)
         say(`Warning: create no tables in ${shared.join(", ")} while task ${name} runs too. Both ways back would apply their changes.`);
     }
+}
+
+/** `read_only` belongs to the whole server, so a cutover that found it set relies on it too. */
+export async function warnOfOtherCutovers({ leader, master, request, say }: RunContext, source: string, sinceMs: number): Promise<void> {
+  for (const name of leader.state.subtasks.get(source)?.keys() ?? []) {
+    const { value: record } = await openRecord(master.store, name);
+    if (name !== request.task && record?.back === false && record.frozenAtMs >= sinceMs)
+      say(`Warning: source ${source} is also the old side of task ${name}. Writes to its tables there no longer reach its new side.`);
+  }
 }

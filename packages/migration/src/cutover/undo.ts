@@ -1,6 +1,7 @@
 /** Returns to the state before a cutover that has not finished. */
 import { openTaskComparison } from "../compare/task-comparison.ts";
 import { dmErrors } from "../errors.ts";
+import { warnOfOtherCutovers } from "./other-tasks.ts";
 import { isReadOnly, setReadOnly } from "./read-only.ts";
 import { type CutoverRecord, describeRecord } from "./record.ts";
 import type { RunContext } from "./run-context.ts";
@@ -20,7 +21,8 @@ export async function abort(run: RunContext, signal: AbortSignal): Promise<void>
 }
 
 /** Has its own time limit, since the run's signal may be the reason for it. */
-export async function undo({ record: store, task, servers, leader, questions, say }: RunContext): Promise<void> {
+export async function undo(run: RunContext): Promise<void> {
+  const { record: store, task, servers, leader, questions, say } = run;
   const record = store.value;
   if (record === null) return;
   const signal = AbortSignal.timeout(undoMsMax);
@@ -29,10 +31,11 @@ export async function undo({ record: store, task, servers, leader, questions, sa
   // One unreachable source must not keep the others read-only.
   const results = await Promise.allSettled(
     task.subtasks.map(async ({ name, sourceId }, at) => {
-      if (record.frozen.includes(sourceId)) await setReadOnly(servers.at(at), sourceId, "OFF", signal);
-      say(
-        record.frozen.includes(sourceId) ? `Source ${sourceId} is writable again.` : `read_only of source ${sourceId} stays as you set it.`,
-      );
+      if (record.frozen.includes(sourceId)) {
+        await setReadOnly(servers.at(at), sourceId, "OFF", signal);
+        say(`Source ${sourceId} is writable again.`);
+        await warnOfOtherCutovers(run, sourceId, record.frozenAtMs);
+      } else say(`read_only of source ${sourceId} stays as you set it.`);
       if (leader.state.stages.get(sourceId)?.get(name) !== "Stopped") return;
       await leader.apply({ kind: "setStage", task: name, sources: [sourceId], stage: "Running" });
       await questions.waitForStage(leader, name, sourceId, "Resume", signal);
