@@ -1,8 +1,9 @@
 import { startMariadb } from "@skein/servers";
 import { expect, test } from "vitest";
+import { createCopyUnit } from "../copy/copy-unit.ts";
 import { catchUp, prepare } from "../sync/testing/history.ts";
 import { never, world } from "../sync/testing/running-unit.ts";
-import { plainStart } from "../testing/subtask.ts";
+import { plainStart, testSubtask } from "../testing/subtask.ts";
 import { openUnit } from "../worker/open-unit.ts";
 
 const context = { world, start: plainStart, worker: "w1", signal: never, flagsUsed: async () => {}, streamId: async () => 7 };
@@ -47,4 +48,25 @@ test("an end before changes that a failed run may have applied is a warning, unt
     expect(await codesUntil(`${config.meta?.binlogName}:${config.meta?.binlogPos}`), `run ${run}`).toEqual([36191]);
   const [end] = await source.sql("SHOW MASTER STATUS");
   expect(await codesUntil(`${end?.["File"]}:${end?.["Position"]}`)).toEqual([]);
+});
+
+test("an end before the copy's rows is refused, but not by the file positions of a former server", async () => {
+  await using source = await startMariadb(world);
+  await using target = await startMariadb(world);
+  const end = async () => (await source.sql("SHOW MASTER STATUS")).map((row) => `${row["File"]}:${row["Position"]}`).join();
+  const early = await end();
+  await source.sql("CREATE DATABASE c; CREATE TABLE c.t (id INT PRIMARY KEY); FLUSH LOGS; FLUSH LOGS");
+  const config = testSubtask(source, target, { mode: "all", enableGtid: false });
+  await using copy = createCopyUnit(world, config, { worker: "w1" });
+  await copy.run(never);
+  const runUntil = async (until: string, mode: "all" | "incremental", startTime = "") => {
+    await using unit = await openUnit("sync", { ...context, start: { ...plainStart, startTime }, config: { ...config, mode, until } });
+    await unit.run(never);
+  };
+  await expect(runUntil(early, "all")).rejects.toMatchObject({ code: 38155 });
+  await source.sql("SET GLOBAL server_id = @@server_id + 1; RESET MASTER; INSERT c.t VALUES (1)");
+  await runUntil(await end(), "incremental", "2020-01-01 00:00:00");
+  await source.sql("INSERT c.t VALUES (2)");
+  await runUntil(await end(), "all");
+  expect(await target.sql("SELECT id FROM c.t")).toEqual([{ id: "1" }, { id: "2" }]);
 });

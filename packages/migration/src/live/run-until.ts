@@ -1,6 +1,5 @@
 /** Replicates up to `--until`. It returns only if the target is exactly there; a target that is further is an error. */
-import { type Connection, currentPosition, formatPosition, openBinlogStream, openConnection, type Position } from "@skein/mysql";
-import { loadCopyState } from "../copy/copy-store.ts";
+import { type Connection, currentPosition, formatPosition, openBinlogStream, type Position } from "@skein/mysql";
 import { endpointOf } from "../endpoint.ts";
 import { dmErrors } from "../errors.ts";
 import { LogOrder } from "../sync/core/log-order.ts";
@@ -30,7 +29,7 @@ export async function runUntil(options: ReplicationOptions, runner: UnitRunner, 
   const unit = await options.openMain({ gate });
   await runner.run(unit, signal);
   if (unit.flushed === null || !isEnd(unit.flushed)) throw streamEnded(config);
-  const furthest = await withCopy(options, unit.furthest(unit.flushed), signal);
+  const furthest = unit.furthest(unit.flushed);
   const isFirst = beganBefore && order.reaches(unit.flushed, furthest);
   if (isPast(furthest, until.position, isFirst)) throw dmErrors.untilPassed([text, formatPosition(furthest)]);
   await compareAtEnd(options, unit, unit.flushed, signal);
@@ -55,7 +54,7 @@ async function runUntilTime(options: ReplicationOptions, runner: UnitRunner, tex
   };
   const wasIdle = await runner.run(unit, signal, isIdleAtEnd);
   if (unit.flushed === null || !(wasIdle || hasMetLater)) throw streamEnded(config);
-  const furthest = await withCopy(options, unit.furthest(unit.flushed), signal);
+  const furthest = unit.furthest(unit.flushed);
   if (await includesTime(options, source, text, furthest, signal)) throw dmErrors.untilPassed([text, formatPosition(furthest)]);
   await compareAtEnd(options, unit, unit.flushed, signal);
 }
@@ -80,13 +79,4 @@ async function includesTime(
     if (!dmErrors.startTimeTooLate.is(error)) throw error;
   }
   return false;
-}
-
-/** Copied rows may be newer than the position that replication has reached. */
-async function withCopy({ world, config }: ReplicationOptions, applied: Position, signal: AbortSignal): Promise<Position> {
-  if (config.mode === "incremental") return applied;
-  await using target = await openConnection(world, endpointOf(config.to), { mode: "bytes", signal });
-  const copy = await loadCopyState(target, config, config.flavor || "mysql", signal);
-  const order = new LogOrder(config.enableGtid ? "gtid" : "file");
-  return (copy?.tables ?? []).reduce((furthest, { high }) => (order.reaches(furthest, high) ? furthest : high), applied);
 }

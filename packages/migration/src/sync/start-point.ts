@@ -70,8 +70,11 @@ export function overlapEndOf(
 /** Every position that the copy has recorded. */
 export function watermarksOf(copy: CopyWatermarks | null): Position[] {
   if (copy === null) return [];
-  const tables = (copy.tables ?? []).flatMap(({ schema, table }) => copy.table(schema, table) ?? []);
-  return [copy.lowest, copy.end, ...tables.flatMap(({ low, high }) => [low, high])];
+  return [copy.lowest, copy.end, ...tableMarksOf(copy).flatMap(({ low, high }) => [low, high])];
+}
+
+export function tableMarksOf(copy: CopyWatermarks | null): { readonly low: Position; readonly high: Position }[] {
+  return copy?.tables?.flatMap(({ schema, table }) => copy.table(schema, table) ?? []) ?? [];
 }
 
 /** If the lowest GTIDs are not the first in the files, the source has failed over during the copy, or its numbers have gone back. */

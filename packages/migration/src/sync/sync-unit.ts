@@ -55,7 +55,7 @@ import { applierSettings, readSourceFacts, targetConfig } from "./run-settings.t
 import { runSchemaCommand, type SchemaCommand } from "./schema-commands.ts";
 import { differInDefaults, nameFolding, readServerDefaults } from "./server-defaults.ts";
 import { SourceLink, sourceSeconds } from "./source-link.ts";
-import { findStartPoint, isAtStartTime, overlapEndOf, watermarksOf } from "./start-point.ts";
+import { findStartPoint, isAtStartTime, overlapEndOf, tableMarksOf, watermarksOf } from "./start-point.ts";
 import { Statements } from "./statements.ts";
 import { Structures } from "./structures.ts";
 import { type CopyWatermarks, Tables } from "./tables.ts";
@@ -96,7 +96,7 @@ export interface SyncUnit extends Unit {
   /** Both are null until replication has started. */
   readonly applied: Position | null;
   readonly flushed: Position | null;
-  /** Tables are beyond the stream's `position` if it has gone back for a shard. */
+  /** Tables are beyond the stream's `position` if they were copied later, or if it has gone back for a shard. */
   furthest(position: Position): Position;
   /** Afterwards, the status says `synced` only if all that the source had committed at this call is applied. */
   confirmSynced(): Promise<void>;
@@ -127,6 +127,7 @@ class Syncer implements SyncUnit {
   readonly #filterGuard: FilterGuard | null;
   readonly #kill = new AbortController();
   #flavor: "mysql" | "mariadb";
+  #copy: CopyWatermarks | null = null;
   #target: Target | null = null;
   #applier: Applier | null = null;
   #statements: Statements | null = null;
@@ -173,7 +174,8 @@ class Syncer implements SyncUnit {
   }
 
   furthest(position: Position): Position {
-    return this.#shards?.holds.furthest(position) ?? position;
+    const applied = this.#shards?.holds.furthest(position) ?? position;
+    return tableMarksOf(this.#copy).reduce((furthest, { high }) => (this.#order.reaches(furthest, high) ? furthest : high), applied);
   }
 
   async run(outer: AbortSignal): Promise<void> {
@@ -298,6 +300,7 @@ class Syncer implements SyncUnit {
     const altered = syncer.compareRows !== false ? new ComparisonQueue(uncompared, (alteredTables) => store.keep({ alteredTables })) : null;
     // After `--start-time` on another server, the copy's files and offsets would pass for that server's.
     const placedCopy = order.by === "file" && (copy?.landmark?.owner ?? server) !== server ? null : copy;
+    this.#copy = placedCopy;
     const watermarks = watermarksOf(placedCopy);
     const endpoint = endpointOf(config.from);
     let hasMoved = false;
