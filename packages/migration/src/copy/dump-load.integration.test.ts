@@ -291,10 +291,19 @@ describe.each([
     ["a DATE", "INSERT INTO f VALUES ('never');", "only with a warning"],
     ["a TEXT CHARSET latin1", "/*M!999999\\- sandbox */\n-- Host\n/*!40101 SET NAMES utf8mb4 */;", "was loaded as latin1"],
     ["a TIMESTAMP NULL", "SET time_zone = '+09:00';\n-- Rows\nINSERT INTO f VALUES (NULL);", "were loaded as UTC"],
-    ["a INT); ALTER TABLE f ADD KEY (a", "", "schema changes"],
+    ["a INT); ALTER TABLE f ADD KEY (a", "-- No rows\n", "schema changes"],
+    ["a INT", "", "d.f.sql is empty"],
   ])("of another tool raise a warning for (%s) with %j", async (columns, inserts, reason) => {
     expect(await loadForeignTable(columns, inserts)).toMatchObject({
       load: { warnings: [{ code: 34034, detail: expect.stringContaining(reason) }] },
+    });
+  });
+
+  test("raise a warning if a database is created without its own defaults", async () => {
+    await dumpAnew();
+    await rm(join(folder, "dump", "d-schema-create.sql"));
+    expect(await loadAll()).toMatchObject({
+      load: { warnings: [{ code: 34034, detail: expect.stringContaining("d-schema-create.sql is missing") }] },
     });
   });
 
@@ -480,6 +489,7 @@ test("another tool's dump has UUIDs and addresses as plain strings", async () =>
   await using server = await startMariadb(world, { settings });
   const id = "05010ed4-0000-1000-8000-000000000001";
   const status = await loadFiles(server, {
+    "d-schema-create.sql": "CREATE DATABASE `d`;",
     "d.t-schema.sql": "CREATE TABLE t (Id UUID PRIMARY KEY, s TEXT, ip INET6);",
     "d.t.sql": `INSERT INTO t VALUES ("${id}",CONCAT("a,(", 'b'), "2001:db8::12:345");`,
   });

@@ -215,7 +215,8 @@ class LoadUnit implements Unit {
       emptied.map((table) => removeOffsets(checkpoint, config.sourceId, table)),
     );
     const restarted = new Set(emptied.map(({ schema, table }) => `${schema}\0${table}`));
-    await this.#warnOfInexactValues(target, planned, isOwnDump(dump.metadata.toString("utf8")), signal);
+    const isOwn = isOwnDump(dump.metadata.toString("utf8"));
+    await this.#warnOfInexactValues(target, planned, isOwn, signal);
     const byTarget = Map.groupBy(tables.values(), ({ route }) => targetName(route));
     const places = planned.map(({ route, definition }) => ({ route, isFresh: filled.size === 0 && tableKind(definition) === "table" }));
     await registerTargets(
@@ -274,9 +275,9 @@ class LoadUnit implements Unit {
       const accountsFor = async (count: number) => count <= written || count <= (await countDumpedRows(folder, own, signal));
       await warnOfDoubledRows({ world: this.#world, config, target }, route, accountsFor, signal);
     }
-    const others = strays.length > 1 ? `, like ${strays.length - 1} more` : "";
-    if (strays[0] !== undefined)
-      await this.#warnOfFile(target, "strays", strays[0], `is not understood and was not loaded${others}`, signal);
+    await this.#warnOfFiles(target, "strays", strays, "is not understood and was not loaded", signal);
+    const empty = isOwn ? [] : this.#files.filter(({ sizeBytes }) => sizeBytes === 0).map(({ name }) => name);
+    await this.#warnOfFiles(target, "empty", empty, "is empty and may have lost its rows", signal);
     for (const { definition, route, nextNumber } of tables.values()) {
       await finishTargetTable(target, definition, route, { isOurs: false, nextNumber }, signal);
       await linkForeignKeys(target, definition, route, signal);
@@ -311,6 +312,11 @@ class LoadUnit implements Unit {
       dmErrors.dumpFileInDoubt([file, reason]),
       signal,
     );
+  }
+
+  async #warnOfFiles(target: Target, key: string, [first, ...others]: readonly string[], reason: string, signal: AbortSignal) {
+    if (first !== undefined)
+      await this.#warnOfFile(target, key, first, others.length === 0 ? reason : `${reason}, like ${others.length} more`, signal);
   }
 
   async #warnOfInexactValues(target: Target, tables: readonly LoadedTable[], isOwn: boolean, signal: AbortSignal): Promise<void> {

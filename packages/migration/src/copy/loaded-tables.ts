@@ -11,6 +11,7 @@ import { bytesOf, textOf } from "../target/core/meta-tables.ts";
 import { shownTable } from "../target/core/shown-table.ts";
 import type { Target } from "../target/target.ts";
 import { floatDefaultsIn } from "./core/create-text.ts";
+import { dumpFileName } from "./core/dump-files.ts";
 import { orderOfKinds, tableKind } from "./core/row-rules.ts";
 import { SqlSplitter, subjectOf, withoutLeadingComments } from "./core/split-sql.ts";
 import { type DumpContents, statementBytesMax } from "./dump-contents.ts";
@@ -59,7 +60,9 @@ export async function prepareLoadedTables(load: Load, signal: AbortSignal): Prom
     const { schema, table, definition } = source;
     if (tableKind(definition) === "sequence" && target.flavor !== "mariadb") continue; // other families have none
     const route = router.route(schema, table);
-    await createSchema(target, route.schema, defaults.get(schema) ?? null, flavor, signal);
+    const isCreated = await createSchema(target, route.schema, defaults.get(schema) ?? null, flavor, signal);
+    if (isCreated && !load.files.values().some((file) => file.kind === "schema" && file.schema === schema))
+      await load.warnOfFile(dumpFileName({ kind: "schema", schema }), "is missing, so the database has the target's default collation");
     const floatDefaults = async () => floatDefaultsIn(source.create);
     const place = await prepareTargetTable(target, source, route, signal, { flavor, router, log, floatDefaults });
     const writtenName = subjectOf(bytesOf(source.create));

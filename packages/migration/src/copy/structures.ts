@@ -70,25 +70,30 @@ export function targetName(route: Pick<Route, "schema" | "table">): string {
   return `${quoteIdentifier(bytesOf(route.schema))}.${quoteIdentifier(bytesOf(route.table))}`;
 }
 
-/** @param schema its name in the target */
+/**
+ * False if the target has it already.
+ *
+ * @param schema its name in the target
+ */
 export async function createSchema(
   target: Target,
   schema: string,
   source: SourceSchema | null,
   flavor: StructureSource["flavor"],
   signal: AbortSignal,
-): Promise<void> {
+): Promise<boolean> {
   const { rows } = await target.query(`SELECT 1 FROM information_schema.SCHEMATA WHERE SCHEMA_NAME = ${textLiteral(schema)}`, signal);
-  if (rows.length > 0) return;
+  if (rows.length > 0) return false;
   const dialect = dialectOf(target);
   const head = `CREATE DATABASE IF NOT EXISTS ${quoteIdentifier(schema)}`;
   const own = source !== null && dialect === flavor ? source.create.replace(/^CREATE DATABASE `(?:[^`]|``)+`/, () => head) : "";
-  if (own !== "" && (await isKnownThere(() => target.ddl(bytesOf(own), { signal })))) return;
+  if (own !== "" && (await isKnownThere(() => target.ddl(bytesOf(own), { signal })))) return true;
   const options =
     source === null
       ? ""
       : ` DEFAULT CHARACTER SET ${mapCharset(source.charset, dialect).name} COLLATE ${mapCollation(source.collation, dialect, target.collations).name}`;
   await target.ddl(bytesOf(head + options), { signal });
+  return true;
 }
 
 /** Throws 34019 when a table is there that lacks columns. */
