@@ -67,7 +67,7 @@ export interface DumperConfig {
   readonly chunkFilesize: string;
   /** Bytes per INSERT; 0 selects the default of 1,000,000. */
   readonly statementSizeBytes: number;
-  /** Rows per chunk; 0 selects the default of 200,000. */
+  /** Rows per chunk; with 0, the copy chooses by the size of the table. */
   readonly rows: number;
   readonly where: string;
   readonly skipTzUtc: boolean;

@@ -25,7 +25,7 @@ export const dumperKeys = block({
   threads: count("threads", 4, "connections that read tables at the same time", full("export_threads", always)),
   chunkFilesize: textOr("chunk-filesize", "64", "size of one data file: MB, or a number with a unit such as `64M`"),
   statementSizeBytes: whole("statement-size", 0, "bytes of one INSERT in dump files; 0 is 1 000 000"),
-  rows: whole("rows", 0, "rows of one chunk; 0 is 200 000"),
+  rows: whole("rows", 0, "rows of one chunk; 0 is 32 000 to 200 000, by the size of the table"),
   where: text("where", "", "only rows that meet this SQL condition are copied"),
   skipTzUtc: flag("skip-tz-utc", true, "dump files have TIMESTAMP values in UTC"),
   extraArgs: text("extra-args", "", "further arguments of the dump, such as `--consistency none`", { api: consistency }),

@@ -118,7 +118,7 @@ export async function copyChunk(
       const committed = counted;
       forget();
       run.count(table, committed.rows, committed.bytes);
-      learn(run, reading, chunk, committed);
+      learn(run, table, reading, chunk, committed);
       return move(table, { kind: "chunkDone" });
     } catch (error) {
       forget();

@@ -1,12 +1,11 @@
 /** How the rows of one table are cut, read and written while it is copied in chunks. Sizes follow the rows that were seen. */
 import type { ByteString } from "@skein/mysql";
 import { type CopyRun, type CopyTable, constantsOf, type TableReading } from "./copy-run.ts";
-import { type Chunk, type ChunkKey, isDense, rowsPerChunk } from "./core/chunk-plan.ts";
+import { type Chunk, type ChunkKey, chunkRowsMax, isDense, rowsPerChunk } from "./core/chunk-plan.ts";
 import { type PreparedShape, rowsPerStatement } from "./prepared-writer.ts";
 import { insertHead, insertTail } from "./row-writer.ts";
 import type { TargetTablePlace } from "./structures.ts";
 
-const defaultChunkRowsMax = 200_000;
 /** Statistics may know of the rows and not of their bytes, as right after a table was filled: the first chunk shows how large rows are. */
 const firstChunkRows = 1000;
 
@@ -19,7 +18,7 @@ export function planReading(run: CopyRun, table: CopyTable, text: string, key: C
     key,
     place,
     text,
-    chunkRows: Math.min(firstChunkRows, chunkRows(run, mean, prepared)),
+    chunkRows: Math.min(firstChunkRows, chunkRows(run, table, mean, prepared)),
     isMeasured: false,
     isDense: false,
     isProtected: false,
@@ -38,7 +37,13 @@ export function protect(run: CopyRun, reading: TableReading): void {
 }
 
 /** Sizes the next chunks from this one's rows and bytes. */
-export function learn(run: CopyRun, reading: TableReading, chunk: Chunk, seen: { readonly rows: number; readonly bytes: number }): void {
+export function learn(
+  run: CopyRun,
+  table: CopyTable,
+  reading: TableReading,
+  chunk: Chunk,
+  seen: { readonly rows: number; readonly bytes: number },
+): void {
   const { prepared, place, key } = reading;
   if (seen.rows > 0) {
     const mean = seen.bytes / seen.rows;
@@ -46,7 +51,7 @@ export function learn(run: CopyRun, reading: TableReading, chunk: Chunk, seen: {
       prepared.rowsPerStatement = rowsPerStatement(place.columns.encoded.length, mean, run.limits.statementBytes);
     }
     reading.isMeasured = true;
-    reading.chunkRows = chunkRows(run, mean, prepared);
+    reading.chunkRows = chunkRows(run, table, mean, prepared);
   }
   reading.isDense = key.isInteger && isDense(chunk, seen.rows);
 }
@@ -62,10 +67,10 @@ function preparedShape(run: CopyRun, place: TargetTablePlace, constants: readonl
   };
 }
 
-function chunkRows({ config, limits }: CopyRun, meanRowBytes: number, prepared: PreparedShape | null): number {
+function chunkRows({ config, limits }: CopyRun, table: CopyTable, meanRowBytes: number, prepared: PreparedShape | null): number {
   const rows = rowsPerChunk(meanRowBytes, {
     bytes: limits.chunkBytes,
-    rowsMax: config.dumper.rows > 0 ? config.dumper.rows : defaultChunkRowsMax,
+    rowsMax: config.dumper.rows > 0 ? config.dumper.rows : chunkRowsMax(Math.max(table.rowsEstimate, table.rows)),
   });
   return prepared === null ? rows : wholeStatements(rows, prepared.rowsPerStatement);
 }

@@ -177,6 +177,11 @@ export function remainingStretches(done: readonly Chunk[]): Stretch[] {
   return left;
 }
 
+/** A crash loses the open chunks, so each is a small part of its table. Each also costs round trips, so none is tiny. */
+export function chunkRowsMax(tableRows: number): number {
+  return Math.max(32_000, Math.min(200_000, Math.floor(tableRows / 32)));
+}
+
 /** Rows of a chunk, from the table's mean row. */
 export function rowsPerChunk(meanRowBytes: number, limits: { readonly bytes: number; readonly rowsMax: number }): number {
   return Math.max(100, Math.min(limits.rowsMax, Math.floor(limits.bytes / Math.max(16, meanRowBytes))));

@@ -7,6 +7,7 @@ import {
   type Chunk,
   chunkCondition,
   chunkKey,
+  chunkRowsMax,
   greatestQuery,
   isDense,
   nextNumber,
@@ -197,6 +198,7 @@ describe("chunks", () => {
     expect(rowsPerChunk(200, { bytes: 16 << 20, rowsMax: 200_000 })).toBe(83_886);
     expect(rowsPerChunk(1, { bytes: 16 << 20, rowsMax: 200_000 })).toBe(200_000);
     expect(rowsPerChunk(1 << 30, { bytes: 16 << 20, rowsMax: 200_000 })).toBe(100);
+    expect([0, 1e6, 3.2e6, 1e10].map(chunkRowsMax)).toEqual([32_000, 32_000, 100_000, 200_000]);
     expect(remainingStretches([])).toEqual([wholeTable]);
   });
 });
