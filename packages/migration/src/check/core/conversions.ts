@@ -23,9 +23,12 @@ export interface Conversions {
   readonly parsesDates: boolean;
   /** It prints a computed decimal, converts a YEAR, searches text, or mixes kinds of time. Versions of MySQL differ in these. */
   readonly dependsOnVersion: boolean;
+  /** It compares text whose collation is a default of the server or the session, since no column or COLLATE gives one. */
+  readonly comparesByDefault: boolean;
 }
 
 const numbers: readonly Kind[] = ["integer", "decimal", "computed", "float"];
+const texts: readonly Kind[] = ["text", "formatted", "member"];
 const moments: readonly Kind[] = ["date", "datetime", "fraction"];
 
 /** Besides its own kind. */
@@ -81,6 +84,9 @@ const withoutArguments: readonly (readonly [RegExp, Kind])[] = [
   [/^uuid$/, "text"],
 ];
 
+/** The other functions give their text the session's collation. */
+const keepsCollation =
+  /^(?:concat(?:_ws)?|lower|upper|[lu]case|[lr]?trim|replace|reverse|left|right|mid|insert|[lr]pad|(?:substr|json_|regexp_)\w*|if|ifnull|nullif|coalesce)$/;
 const numericCalls = /^(?:abs|ceil|ceiling|floor|mod|round|sign|truncate)$/;
 const otherDateCalls = /^(?:str_to_date|last_day|timestamp|timestampdiff|yearweek|weekofyear|to_seconds|convert_tz)$/;
 
@@ -90,7 +96,7 @@ export function conversionsOf({ type, generated }: Computed, columns: readonly C
     if (generated !== undefined) walk.store(parseFilter(bytesOf(generated.expression)), type);
   } catch (error) {
     if (!(error instanceof ExpressionError)) throw error;
-    return { arePortable: false, parsesDates: moments.includes(kindOfType(type)), dependsOnVersion: false };
+    return { arePortable: false, parsesDates: moments.includes(kindOfType(type)), dependsOnVersion: false, comparesByDefault: false };
   }
   return walk;
 }
@@ -99,6 +105,7 @@ class Walk {
   arePortable = true;
   parsesDates = false;
   dependsOnVersion = false;
+  comparesByDefault = false;
   readonly #columns: readonly ColumnDefinition[];
 
   constructor(columns: readonly ColumnDefinition[]) {
@@ -119,8 +126,11 @@ class Walk {
     if (node.kind === "operation") return this.#operation(node.operator, node.args);
     if (node.kind === "call") return this.#call(node.name, node.args);
     if (node.kind !== "case") return this.#unknown();
-    for (const { when } of node.branches) this.#common(node.operand === undefined ? [when] : [node.operand, when]);
-    return this.#common([...node.branches.map(({ result }) => result), ...(node.otherwise === undefined ? [] : [node.otherwise])]);
+    for (const { when } of node.branches) {
+      if (node.operand === undefined) this.#kind(when);
+      else this.#compare([node.operand, when]);
+    }
+    return this.#common(this.#kinds(resultsOf(node)));
   }
 
   #cast(from: Kind, type: ColumnType): Kind {
@@ -132,18 +142,23 @@ class Walk {
 
   #operation(operator: Ast.Operator, args: readonly Ast.Expression[]): Kind {
     if (/^(?:[-+*/%]|div|negate)$/.test(operator)) return this.#arithmetic(operator, args);
-    if (/^(?:[<=>]=?|<=>|<>|in|between)$/.test(operator)) this.#common(args);
-    else for (const kind of args.map((arg) => this.#kind(arg))) this.#convert(kind, operandOf(operator, kind));
+    if (/^(?:[<=>]=?|<=>|<>|in|between)$/.test(operator)) this.#compare(args);
+    else {
+      const kinds = this.#kinds(args);
+      for (const kind of kinds) this.#convert(kind, operandOf(operator, kind));
+      if (operator === "like") this.#checkCollation(args, kinds);
+    }
     return "integer";
   }
 
   #call(name: string, args: readonly Ast.Expression[]): Kind {
     if (numericCalls.test(name)) return this.#arithmetic(name, args);
     if (name === "isnull") return this.#operation("isNull", args);
-    if (name === "coalesce" || name === "ifnull" || name === "nullif") return this.#common(args);
+    if (name === "nullif") return this.#compare(args);
+    if (name === "coalesce" || name === "ifnull") return this.#common(this.#kinds(args));
     if (name === "if") {
       this.#operation("isTrue", args.slice(0, 1));
-      return this.#common(args.slice(1));
+      return this.#common(this.#kinds(args.slice(1)));
     }
     const kinds = args.map((arg) => this.#kind(arg));
     const [first = "null", second = "null"] = kinds;
@@ -174,10 +189,37 @@ class Walk {
     return result === "float" && (name === "%" || name === "mod") ? this.#unknown() : result;
   }
 
+  #compare(args: readonly Ast.Expression[]): Kind {
+    const kinds = this.#kinds(args);
+    this.#checkCollation(args, kinds);
+    return this.#common(kinds);
+  }
+
+  #checkCollation(args: readonly Ast.Expression[], kinds: ReadonlySet<Kind>): void {
+    if (![...kinds].every((kind) => texts.includes(kind))) return;
+    const origins = args.flatMap((arg) => this.#collationOrigins(arg));
+    const isGiven = origins.includes("collate") || (origins.includes("column") && !origins.includes("cast"));
+    // Literals alone have a warning of their own.
+    if (isGiven || args.every(({ kind }) => kind === "literal")) return;
+    this.comparesByDefault = true;
+    this.arePortable = false;
+  }
+
+  /** A cast gives text its charset's default collation, and weighs as much as a column. */
+  #collationOrigins(node: Ast.Expression): ("collate" | "column" | "cast")[] {
+    if (node.kind === "collate") return ["collate"];
+    if (node.kind === "column") return /^(?:text|member|bytes)$/.test(this.#kind(node)) ? ["column"] : [];
+    if (node.kind === "cast") return kindOfType(node.type) === "text" ? ["cast"] : kindOfType(node.type) === "bytes" ? ["collate"] : [];
+    const parts = node.kind === "case" ? resultsOf(node) : node.kind === "call" && keepsCollation.test(node.name) ? node.args : [];
+    return parts.flatMap((part) => this.#collationOrigins(part));
+  }
+
+  #kinds(args: readonly Ast.Expression[]): Set<Kind> {
+    return new Set(args.map((arg) => this.#kind(arg)).filter((kind) => kind !== "null"));
+  }
+
   /** The kind in which values are compared, or chosen from. */
-  #common(args: readonly Ast.Expression[]): Kind {
-    const kinds = new Set(args.map((arg) => this.#kind(arg)));
-    kinds.delete("null");
+  #common(kinds: ReadonlySet<Kind>): Kind {
     const [first = "null"] = kinds;
     if (kinds.size <= 1) return first;
     const isAll = (group: readonly Kind[]) => [...kinds].every((kind) => group.includes(kind));
@@ -219,6 +261,10 @@ const literalKinds: Readonly<Record<Ast.Literal["type"], Kind>> = {
   time: "time",
   timestamp: "datetime",
 };
+
+function resultsOf({ branches, otherwise }: Extract<Ast.Expression, { kind: "case" }>): Ast.Expression[] {
+  return [...branches.map(({ result }) => result), ...(otherwise === undefined ? [] : [otherwise])];
+}
 
 /** Versions agree on the difference of two like values, and on adding a TIME. */
 function mixesTimes(name: string, kinds: readonly Kind[]): boolean {

@@ -56,9 +56,10 @@ export function versionRisks(
     .filter(({ expression }) => from.flavor === "mysql" && expression.replaceAll(quotedText, "").includes("/"))
     .map(({ name }) => dmErrors.writesMayDiffer([quoteTable(source.schema, source.name), `check ${name} may accept other rows`]));
   return columns
-    .filter((column) =>
-      from.flavor === "mysql" ? conversionsOf(column, columns).dependsOnVersion : changedInMariadb.test(column.generated?.expression ?? ""),
-    )
+    .filter((column) => {
+      const { dependsOnVersion, comparesByDefault } = conversionsOf(column, columns);
+      return from.flavor === "mysql" ? dependsOnVersion : comparesByDefault || changedInMariadb.test(column.generated?.expression ?? "");
+    })
     .map(({ name }) => dmErrors.familyDependentColumn([`${quoteTable(source.schema, source.name)}.${quoteIdentifier(name)}`]))
     .concat(dividing);
 }

@@ -87,6 +87,27 @@ test.each([
 });
 
 test.each([
+  "cast(s as char) = 'a'",
+  "convert(s using utf8mb4) in ('ss', s)",
+  "concat(a, 'a') = '1A '",
+  "date_format(d, '%m-%d') = '02-29'",
+  "md5(s) like 'A%'",
+  "case hex(b) when 'ff' then 1 end",
+  "nullif(if(s = 'x', 'a', 'b'), 'A') is null",
+])("%s compares by a default collation, which differs between families and series of MariaDB", (sql) => {
+  const columns = `${inputs}, g INT AS (${sql})`;
+  expect([codes(columns), codes(columns, false, true)]).toEqual([[], [26106]]);
+  const table = parseCreateTable(`CREATE TABLE t (a INT, d DATE, ${columns})`, { flavor: "mariadb", schema: "d" });
+  const server = (serverVersion: string) => ({ flavor: "mariadb", serverVersion, isTiDB: false }) as const;
+  expect(versionRisks(table, null, server("10.11.19"), server("11.8.9"))).toMatchObject([{ code: 26106 }]);
+});
+
+test.each([
+  "INT AS (trim(concat(s, a)) like 'a%')",
+  "INT AS (date_format(d, '%Y') = 2020)",
+  "INT AS (md5(s) = s)",
+  "INT AS (a like '1%')",
+  "INT AS (date_format(d, '%m') = '02' collate utf8mb4_bin)",
   "DATE AS (date(t6))",
   "DATE AS (cast(t6 as date))",
   "DATE AS (date_format(d, '%Y-%m-01'))",
