@@ -22,6 +22,7 @@ import { hasJsonTable } from "../sync/server-defaults.ts";
 import type { Landmark } from "../target/checkpoint-store.ts";
 import { listWarnings } from "../target/row-warning-store.ts";
 import { openTarget, type Target } from "../target/target.ts";
+import { unreachableBlocker } from "../target/unreachable-blocker.ts";
 import type { Blocker, LoadStatus, Pace, TableProgress, Unit, UnitStatus } from "../unit.ts";
 import { copyChunk, cutChunk } from "./copy-chunk.ts";
 import { type CopyRun, type CopyTable, move, saveWhole, type TableReading } from "./copy-run.ts";
@@ -192,10 +193,8 @@ class CopyUnit implements Unit {
   #blocker(rowsPerSecond: number): Blocker | null {
     const retries = this.#target?.retries;
     if (retries === undefined || retries.count === 0 || rowsPerSecond > 0) return null;
-    return {
-      what: `the target: ${retries.last}`,
-      nextStep: "The worker retries automatically. If this persists, check SHOW PROCESSLIST on the target.",
-    };
+    const nextStep = "The worker retries automatically. If this persists, check SHOW PROCESSLIST on the target.";
+    return unreachableBlocker(retries) ?? { what: `the target: ${retries.last}`, nextStep };
   }
 
   async #copy(signal: AbortSignal): Promise<void> {

@@ -2,6 +2,7 @@
 import type { Logger, World } from "@skein/base";
 import { currentPosition, formatPosition, type Position } from "@skein/mysql";
 import type { Target } from "../target/target.ts";
+import { unreachableBlocker } from "../target/unreachable-blocker.ts";
 import type { Blocker, SyncStatus } from "../unit.ts";
 import type { Applier } from "./applier.ts";
 import { LagMeter } from "./core/lag.ts";
@@ -172,14 +173,15 @@ export class Progress {
   }
 
   #currentBlocker(): Blocker | null {
-    if (this.blocker !== null) return this.blocker;
+    const retries = this.#target?.retries;
+    const known = (retries && unreachableBlocker(retries)) ?? this.blocker;
+    if (known !== null) return known;
     if (this.executingDdl !== null) {
       return {
         what: `a DDL is running in the target: ${this.executingDdl}`,
         nextStep: "Wait, or look at SHOW PROCESSLIST in the target.",
       };
     }
-    const retries = this.#target?.retries;
     if (retries !== undefined && retries.count > 0 && (this.#applier?.oldestPendingMs ?? null) !== null) {
       return {
         what: `a transaction is blocked in the target: ${retries.last}`,

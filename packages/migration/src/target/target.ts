@@ -95,8 +95,8 @@ export interface Target extends AsyncDisposable {
   readonly metaSchema: string;
   /** 0 until `takeOver`. */
   readonly epoch: number;
-  /** The number of retried statements and the last error, for `query-status --why`. */
-  readonly retries: { readonly count: number; readonly last: string };
+  /** The number of retried statements and the last error, for `query-status --why`. `isUnreachable` until the server answers again. */
+  readonly retries: { readonly count: number; readonly last: string; readonly isUnreachable?: boolean };
   /** `` `meta`.`task_suffix` ``, quoted. */
   metaTable(suffix: string): string;
   /** Fences off all previous owners of this source. Returns the new epoch. */
@@ -207,6 +207,7 @@ class FencedTarget implements Target {
   #addressCheck: MarkCheck | null = null;
   #retryCount = 0;
   #lastRetry = "";
+  #isUnreachable = false;
 
   constructor(world: World, config: TargetConfig, options: TargetOptions, control: Connection) {
     this.#world = world;
@@ -232,8 +233,8 @@ class FencedTarget implements Target {
   get epoch(): number {
     return this.#epoch;
   }
-  get retries(): { readonly count: number; readonly last: string } {
-    return { count: this.#retryCount, last: this.#lastRetry };
+  get retries(): Target["retries"] {
+    return { count: this.#retryCount, last: this.#lastRetry, isUnreachable: this.#isUnreachable };
   }
 
   metaTable(suffix: string): string {
@@ -291,7 +292,9 @@ class FencedTarget implements Target {
     const backoff = this.#newBackoff();
     for (let tries = 1; ; tries++) {
       try {
-        return await reader.run((connection) => connection.query(sql, signal), signal);
+        const result = await reader.run((connection) => connection.query(sql, signal), signal);
+        this.#isUnreachable = false;
+        return result;
       } catch (error) {
         if (error instanceof MysqlServerError && classifyTargetErrno(error.errno) === "fatal") {
           throw dmErrors.databaseQuery([statementHead(sql)], error);
@@ -467,6 +470,10 @@ class FencedTarget implements Target {
   async #pause(error: unknown, backoff: Backoff, signal: AbortSignal): Promise<void> {
     this.#retryCount++;
     this.#lastRetry = error instanceof Error ? error.message : String(error);
+    const isUnreachable = error instanceof MysqlConnectionError;
+    if (isUnreachable && !this.#isUnreachable)
+      this.#world.log.warn("the target cannot be reached; retrying", { task: this.task, source: this.sourceId, error: this.#lastRetry });
+    this.#isUnreachable = isUnreachable;
     await this.#world.clock.sleep(backoff.next(), signal);
   }
 
@@ -513,6 +520,7 @@ class FencedTarget implements Target {
       if (isMissingTable(error)) return { rows: [] };
       throw error;
     });
+    this.#isUnreachable = false;
     if (check.isLost(rows)) throw dmErrors.commitsLost([]);
   }
 
