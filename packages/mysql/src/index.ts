@@ -80,7 +80,20 @@ export type {
   TableDefinition,
 } from "./core/table.ts";
 export { ignoresForeignKeys } from "./core/table.ts";
-export { type TypeFacts, type TypeFamily, type TypeName, typeFacts } from "./core/type-facts.ts";
+export {
+  familyFacts,
+  isBytesType,
+  isKeptAsBlob,
+  isLargeType,
+  isSizedType,
+  isTextOrBytesType,
+  isTextType,
+  type TypeFacts,
+  type TypeFamily,
+  type TypeName,
+  typeFacts,
+  typeNames,
+} from "./core/type-facts.ts";
 export type { ByteString, Row, Value } from "./core/value.ts";
 export { alterTable, renameColumnsIn, renamedTable } from "./ddl/core/alter-table.ts";
 export type {

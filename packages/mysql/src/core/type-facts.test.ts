@@ -19,3 +19,14 @@ test.each(names.filter((name) => typeFacts[name].textForm !== undefined))("%s ha
   const { name: there, length } = typeFacts[name].textForm ?? {};
   expect(printStatement(statement, { dialect: "mysql" })).toContain(`\`c\` ${there}${length === undefined ? "" : `(${length})`}`);
 });
+
+// These facts are optional in a row, so the compiler does not miss them.
+test.each(names)("%s has the facts that its family needs", (name) => {
+  const { family, loggedAs, bits, displayWidths, digits, highest, textLength, hasDate, hasClock, packed, textForm } = typeFacts[name];
+  expect(loggedAs !== undefined).toBe(["integer", "float", "temporal", "members"].includes(family));
+  for (const fact of [bits, displayWidths]) expect(fact !== undefined).toBe(family === "integer" && name !== "year");
+  for (const fact of [digits, highest]) expect(fact !== undefined).toBe(family === "float");
+  expect(textLength !== undefined).toBe(family === "temporal" || name === "year");
+  expect(hasDate === true || hasClock === true).toBe(family === "temporal");
+  expect(packed !== undefined).toBe(family === "fixedBytes" && textForm !== undefined);
+});

@@ -1,8 +1,7 @@
 /** Column defaults in the form in which the server prints them: `DEFAULT 007` of an INT is `'7'` in MySQL and `7` in MariaDB. */
 import type { ColumnType } from "../../core/table.ts";
+import { isLargeType, isSizedType, typeFacts } from "../../core/type-facts.ts";
 import { type ServerFlavor, stringSql } from "./lexer.ts";
-
-const integers = new Set(["tinyint", "smallint", "mediumint", "int", "bigint"]);
 
 /** `sql` as the parser gives it. Expressions come back as they are, up to the names of the current time. */
 export function canonicalDefault(sql: string, type: ColumnType, flavor: ServerFlavor): string {
@@ -16,12 +15,13 @@ export function canonicalDefault(sql: string, type: ColumnType, flavor: ServerFl
   if (literal === undefined) return sql;
   if (literal.value === null) return "NULL";
   // MariaDB takes any default of these as an expression.
-  if (flavor === "mariadb" && literal.isNumber && /text$|blob$/.test(type.name)) return inner;
-  if (literal.isNumber && /char$|binary$/.test(type.name) && needsServer(inner, type)) return sql;
+  if (flavor === "mariadb" && literal.isNumber && isLargeType(type.name)) return inner;
+  if (literal.isNumber && isSizedType(type.name) && needsServer(inner, type)) return sql;
   const value = canonicalValue(literal.value, literal.isNumber, type, flavor);
   if (value === undefined) return sql;
   if (type.name === "bit") return `b'${value}'`;
-  const bare = flavor === "mariadb" && (integers.has(type.name) || ["decimal", "float", "double", "year"].includes(type.name));
+  const { family } = typeFacts[type.name];
+  const bare = flavor === "mariadb" && (family === "integer" || family === "decimal" || family === "float");
   return bare ? value : stringSql(value);
 }
 
@@ -83,7 +83,9 @@ function canonicalValue(value: string, isNumber: boolean, type: ColumnType, flav
     if (names.every((name) => type.members?.includes(name))) return text;
   }
   const digits = isHex ? BigInt(value).toString() : value.trim();
-  if (integers.has(type.name)) {
+  const facts = typeFacts[type.name];
+  if (facts.family === "temporal") return temporal(value, type, flavor);
+  if (facts.bits !== undefined) {
     const rounded = decimalText(digits, 0);
     if (rounded === undefined) return undefined;
     return type.zerofill && type.length !== undefined ? rounded.padStart(type.length, "0") : rounded;
@@ -114,11 +116,6 @@ function canonicalValue(value: string, isNumber: boolean, type: ColumnType, flav
       if (year === 0 && (isNumber || value.length > 2)) return "0000";
       return String(year >= 100 ? year : year < 70 ? 2000 + year : 1900 + year);
     }
-    case "date":
-    case "time":
-    case "datetime":
-    case "timestamp":
-      return temporal(value, type, flavor);
     case "enum": {
       if (isNumber) return type.members?.[Number(digits) - 1];
       return memberNamed(type, value) ?? value;

@@ -1,6 +1,6 @@
 /** The names under which event filters know a statement. */
 import type { ColumnDefinition, TableDefinition } from "../../core/table.ts";
-import { isStringType, type TypeName, typeFacts } from "../../core/type-facts.ts";
+import { isBytesType, isStringType, type TypeName } from "../../core/type-facts.ts";
 import { isSameExpression } from "../../query/core/same-expression.ts";
 import type { AlterChange, ColumnSpec, DdlStatement, Position, TypeSpec } from "./ast.ts";
 import { binaryCollation, canonicalCharset, canonicalCollation, charsetOfCollation, defaultCollation } from "./collations.ts";
@@ -189,7 +189,7 @@ function keepsDefault({ type, defaultSql: old = "NULL" }: ColumnDefinition, { de
 
 /** That of bytes is `binary`. */
 function hasCharset(name: TypeName): boolean {
-  return isStringType(name) || typeFacts[name].family === "bytes" || name === "binary";
+  return isStringType(name) || isBytesType(name);
 }
 
 /** A column that names neither takes the table's. */

@@ -1,7 +1,7 @@
 /** MariaDB takes keys of any length: it keeps a hidden hash for a unique one, and a prefix for others. MySQL needs both spelled out. */
 import { quoteIdentifier } from "../../core/quote.ts";
 import type { ColumnDefinition, IndexPart, TableDefinition } from "../../core/table.ts";
-import { type TypeName, typeFacts } from "../../core/type-facts.ts";
+import { isTextOrBytesType, typeFacts } from "../../core/type-facts.ts";
 import type { IndexSpec } from "./ast.ts";
 import { charsetBytesMax } from "./collations.ts";
 import { findColumn, keyPartBytesMax } from "./table-builder.ts";
@@ -38,11 +38,12 @@ export function unhashedPart(part: IndexPart): IndexPart {
 }
 
 const hashBytes = 32;
-const fixedBytes: Partial<Record<TypeName, number>> = { smallint: 2, mediumint: 3, date: 3, int: 4, timestamp: 4, datetime: 5, bigint: 8 };
 
 /** A lower bound, so that no key that fits is hashed. No TEXT or BLOB fits whole. */
 function keyBytes({ type: { name, length = Infinity, charset } }: ColumnDefinition, prefixLength = length): number {
-  return /text$|blob$|char$|binary$/.test(name) ? prefixLength * charsetBytesMax(charset ?? "binary") : (fixedBytes[name] ?? 1);
+  if (isTextOrBytesType(name)) return prefixLength * charsetBytesMax(charset ?? "binary");
+  const { bits, keyBytesMin = 1 } = typeFacts[name];
+  return bits === undefined ? keyBytesMin : bits / 8;
 }
 
 function longestPrefix({ type: { name, charset } }: ColumnDefinition): number {

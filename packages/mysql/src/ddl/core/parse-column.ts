@@ -113,18 +113,14 @@ function parseNamedType(cursor: TokenCursor): Mutable<TypeSpec> | undefined {
     case "decimal":
       twoLengths(cursor, type);
       break;
-    case "time":
-    case "datetime":
-    case "timestamp":
-      if (cursor.eat("(")) {
+    default:
+      if (!typeFacts[name].hasClock) oneLength(cursor, type);
+      else if (cursor.eat("(")) {
         const digits = cursor.integer("the number of fractional digits");
         if (digits > 6) cursor.fail("at most 6 fractional digits");
         cursor.expect(")");
         if (digits > 0) type.decimals = digits;
       }
-      break;
-    default:
-      oneLength(cursor, type);
   }
   return type;
 }

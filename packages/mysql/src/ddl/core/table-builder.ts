@@ -11,7 +11,16 @@ import type {
   IndexPart,
   TableDefinition,
 } from "../../core/table.ts";
-import { isStringType, typeFacts } from "../../core/type-facts.ts";
+import {
+  isKeptAsBlob,
+  isLargeType,
+  isSizedType,
+  isStringType,
+  type TypeFamily,
+  type TypeName,
+  typeFacts,
+  typeNames,
+} from "../../core/type-facts.ts";
 import type { CheckSpec, ColumnSpec, CreateTable, ForeignKeySpec, IndexSpec, TableOption, TypeSpec } from "./ast.ts";
 import {
   binaryCollation,
@@ -88,12 +97,14 @@ export function resolveCharset(
 /** MySQL that keeps CHECKs, and no longer names foreign keys after their index. */
 const mysqlConstraintsSince = 80_016;
 
-const largeTexts = ["tinytext", "text", "mediumtext", "longtext"] as const;
-const largeBytes = ["tinyblob", "blob", "mediumblob", "longblob"] as const;
+const largeTypesOf = (family: TypeFamily) =>
+  typeNames.filter((name) => typeFacts[name].family === family && isLargeType(name)).sort((a, b) => typeFacts[a].rank - typeFacts[b].rank);
+const largeTexts = largeTypesOf("text");
+const largeBytes = largeTypesOf("bytes");
 
 /** The smallest of the types that holds so many bytes. */
-function smallestFor(bytes: number, types: typeof largeTexts | typeof largeBytes): ColumnType["name"] {
-  return types.find((name) => bytes <= (typeFacts[name].bytesMax ?? 0)) ?? types[3];
+function smallestFor(bytes: number, types: readonly TypeName[]): ColumnType["name"] {
+  return types.find((name) => bytes <= (typeFacts[name].bytesMax ?? 0)) ?? (types.at(-1) as TypeName);
 }
 
 /** TEXT types that grow or shrink when their charset changes, so that as many characters fit: `CONVERT TO CHARACTER SET`. */
@@ -223,7 +234,7 @@ const now = (type: ColumnType) => (type.decimals === undefined ? "CURRENT_TIMEST
 
 /** MySQL prints no DEFAULT NULL for these, though they have it. */
 function printsNoDefault(type: ColumnType, context: BuildContext): boolean {
-  return context.flavor === "mysql" && /text$|blob$|^json$|^geometry|point$|linestring$|polygon$|^vector$/.test(type.name);
+  return context.flavor === "mysql" && isKeptAsBlob(type.name) && typeFacts[type.name].textForm === undefined;
 }
 
 /** A table while it is being put together. */
@@ -504,23 +515,26 @@ function buildIndex(
 /** Drops a prefix that covers the whole column, or whose type does not support prefixes. */
 export function fitPrefix(part: Mutable<IndexPart>, type: ColumnType, kind: IndexSpec["kind"], { flavor }: BuildContext): void {
   if (part.prefixLength === undefined) return;
-  if (/text$|blob$/.test(type.name)) {
+  if (isLargeType(type.name)) {
     // MariaDB hashes a unique prefix of any length.
     if (flavor === "mariadb" && kind === "unique") return;
     const bytes = typeof type.charset === "string" ? charsetBytesMax(type.charset) : 1;
     part.prefixLength = Math.min(part.prefixLength, Math.floor(keyPartBytesMax / bytes));
     return;
   }
-  if (/^json$|^geometry|point$|linestring$|polygon$/.test(type.name)) return;
-  if (!["char", "varchar", "binary", "varbinary"].includes(type.name) || part.prefixLength >= (type.length ?? 1)) delete part.prefixLength;
+  const { family } = typeFacts[type.name];
+  if (family === "json" || family === "geometry") return;
+  if (!isSizedType(type.name) || part.prefixLength >= (type.length ?? 1)) delete part.prefixLength;
 }
 
 export const keyPartBytesMax = 3072;
 
 /** MariaDB: a unique key on a whole TEXT or BLOB column is one of hashes, which have no direction. */
 export function hashedParts(draft: Draft, kind: IndexDefinition["kind"], parts: readonly IndexPart[]): readonly IndexPart[] {
-  const isWhole = (part: IndexPart) =>
-    part.prefixLength === undefined && /text$|blob$/.test(findColumn(draft.columns, part.column ?? "")?.type.name ?? "");
+  const isWhole = (part: IndexPart) => {
+    const column = part.prefixLength === undefined ? findColumn(draft.columns, part.column ?? "") : undefined;
+    return column !== undefined && isLargeType(column.type.name);
+  };
   if (kind !== "unique" || !parts.some(isWhole)) return parts;
   return parts.map((part) => {
     const { descending: _, ...ascending } = part;
@@ -530,7 +544,7 @@ export function hashedParts(draft: Draft, kind: IndexDefinition["kind"], parts: 
 
 /** MariaDB: a plain key on a TEXT or BLOB column without a length gets the longest prefix that fits. */
 export function implicitPrefix(part: Mutable<IndexPart>, type: ColumnType, kind: IndexSpec["kind"], context: BuildContext): void {
-  if (context.flavor !== "mariadb" || context.fromServer || kind !== "index" || !/text$|blob$/.test(type.name)) return;
+  if (context.flavor !== "mariadb" || context.fromServer || kind !== "index" || !isLargeType(type.name)) return;
   part.prefixLength = Math.floor(keyPartBytesMax / (typeof type.charset === "string" ? charsetBytesMax(type.charset) : 1));
   if (type.name === "tinytext" || type.name === "tinyblob") delete part.prefixLength;
 }

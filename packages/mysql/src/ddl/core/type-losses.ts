@@ -1,16 +1,12 @@
 /** What a column can no longer hold after its type has changed. */
 import type { ColumnType } from "../../core/table.ts";
-import { typeFacts } from "../../core/type-facts.ts";
+import { isTextOrBytesType, typeFacts } from "../../core/type-facts.ts";
 import { charsetBytesMax } from "./collations.ts";
-
-const integerBits: Readonly<Record<string, number>> = { tinyint: 8, smallint: 16, mediumint: 24, int: 32, bigint: 64 };
-const floatDigits: Readonly<Record<string, number>> = { float: 6, double: 15 };
-const temporalWidths: Readonly<Record<string, number>> = { date: 10, time: 10, datetime: 19, timestamp: 19 };
 
 const largeBytesMax = [8, 16, 24, 32].map((bits) => 2 ** bits - 1);
 
 const familyOf = ({ name }: ColumnType) => typeFacts[name].family;
-const isString = (type: ColumnType) => familyOf(type) === "text" || familyOf(type) === "bytes" || type.name === "binary";
+const isString = (type: ColumnType) => isTextOrBytesType(type.name);
 
 /** Whether some old value is too large, too small or too long for the new type, or is not of its kind. */
 export function losesRange(old: ColumnType, now: ColumnType): boolean {
@@ -24,28 +20,28 @@ export function losesRange(old: ColumnType, now: ColumnType): boolean {
   if (now.name === "geometry") return familyOf(old) !== "geometry";
   // MariaDB's JSON is a LONGTEXT.
   if (now.name === "json") return old.name !== "longtext";
-  const isDated = old.name === "date" || old.name === "datetime" || old.name === "timestamp";
-  return !(isDated && (now.name === "date" || now.name === "datetime"));
+  // A TIMESTAMP holds fewer years than the other types with a date.
+  return !(typeFacts[old.name].hasDate && typeFacts[now.name].hasDate && now.name !== "timestamp");
 }
 
 /** Whether the new type rounds or cuts digits of some old value. */
 export function losesPrecision(old: ColumnType, now: ColumnType): boolean {
   const isNumeric = rangeOf(old) !== null && rangeOf(now) !== null;
   if (!isNumeric && (familyOf(old) !== "temporal" || familyOf(now) !== "temporal")) return false;
-  return fractionDigits(now) < fractionDigits(old) || (floatDigits[now.name] ?? Infinity) < significantDigits(old);
+  return fractionDigits(now) < fractionDigits(old) || (typeFacts[now.name].digits ?? Infinity) < significantDigits(old);
 }
 
 /** Null if it is not a number. */
 function rangeOf(type: ColumnType): { readonly lowest: number; readonly highest: number } | null {
   const { name, length, decimals } = type;
   const isUnsigned = type.unsigned === true || type.zerofill === true;
-  const bits = integerBits[name];
+  const { bits, highest: floatHighest = Number.MAX_VALUE } = typeFacts[name];
   if (bits !== undefined)
     return isUnsigned ? { lowest: 0, highest: 2 ** bits - 1 } : { lowest: -(2 ** (bits - 1)), highest: 2 ** (bits - 1) - 1 };
   if (name === "bit") return { lowest: 0, highest: 2 ** (length ?? 1) - 1 };
   if (name !== "decimal" && familyOf(type) !== "float") return null;
   const isCounted = name === "decimal" || decimals !== undefined;
-  const highest = isCounted ? 10 ** ((length ?? 10) - (decimals ?? 0)) - 1 : name === "float" ? 3.4e38 : Number.MAX_VALUE;
+  const highest = isCounted ? 10 ** ((length ?? 10) - (decimals ?? 0)) - 1 : floatHighest;
   return { lowest: isUnsigned ? 0 : -highest, highest };
 }
 
@@ -55,7 +51,7 @@ function fractionDigits(type: ColumnType): number {
 }
 
 function significantDigits(type: ColumnType): number {
-  return floatDigits[type.name] ?? Math.ceil(Math.log10((rangeOf(type)?.highest ?? 0) + 1)) + (type.decimals ?? 0);
+  return typeFacts[type.name].digits ?? Math.ceil(Math.log10((rangeOf(type)?.highest ?? 0) + 1)) + (type.decimals ?? 0);
 }
 
 /** `BLOB(100)` stands for the smallest type that holds 100 bytes. */
@@ -67,15 +63,15 @@ function capacityOf({ name, length }: ColumnType): number {
 
 /** The longest old value, in the unit in which the new string type counts. */
 function lengthAs(old: ColumnType, now: ColumnType): number {
-  const { bytesMax, textForm, displayWidths } = typeFacts[old.name];
+  const { bytesMax, textForm, displayWidths, textLength = 0 } = typeFacts[old.name];
   const fraction = old.decimals ? old.decimals + 1 : 0;
   const countsBytes = familyOf(now) !== "text" || typeFacts[now.name].bytesMax !== undefined;
   if (isString(old)) return bytesMax ?? (old.length ?? 1) * (countsBytes && old.charset != null ? charsetBytesMax(old.charset) : 1);
   if (old.members !== undefined)
     return old.name === "set" ? old.members.join().length : old.members.reduce((most, { length }) => Math.max(most, length), 0);
   if (displayWidths !== undefined) return displayWidths[old.unsigned === true ? 1 : 0];
-  if (familyOf(old) === "temporal") return (temporalWidths[old.name] ?? 0) + fraction;
+  if (familyOf(old) === "temporal") return textLength + fraction;
   if (old.name === "decimal") return (old.length ?? 10) + 2;
-  if (old.name === "year") return 4;
+  if (old.name === "year") return textLength;
   return textForm?.length ?? (rangeOf(old) === null ? (typeFacts.longtext.bytesMax ?? 0) : 23);
 }
