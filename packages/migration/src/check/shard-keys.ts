@@ -1,5 +1,5 @@
 /** Finds shards that use the same key for different rows, of which the copy would keep only one. */
-import { type Connection, quoteIdentifier, quoteTable, type TableDefinition } from "@skein/mysql";
+import { type Connection, isBytesType, quoteIdentifier, quoteTable, type TableDefinition } from "@skein/mysql";
 import { routedTables } from "../filter/core/table-selection.ts";
 import { columnOf, nameOf } from "../shard/core/structure.ts";
 import type { CheckProblem } from "./core/report.ts";
@@ -47,7 +47,10 @@ async function sample(
 ) {
   const names = key.map(quoteIdentifier);
   const checksum = `CONCAT_WS(',', ${columns.map((column) => `IFNULL(CRC32(${quoteIdentifier(column)}), '')`).join(", ")})`;
-  const isBytes = (name: string) => /binary$|blob$|^bit$/.test(columnOf(definition, name)?.type.name ?? "");
+  const isBytes = (name: string) => {
+    const type = columnOf(definition, name)?.type.name;
+    return type !== undefined && (type === "bit" || isBytesType(type));
+  };
   const values = key.map((name) => (isBytes(name) ? `HEX(${quoteIdentifier(name)})` : quoteIdentifier(name)));
   const table = quoteTable(definition.schema, definition.name);
   const found = new Map<string, string>();

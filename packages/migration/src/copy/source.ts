@@ -14,6 +14,7 @@ import {
   parseCreateTable,
   quoteIdentifier,
   type TableDefinition,
+  typeFacts,
 } from "@skein/mysql";
 import { visibleRole } from "../check/replicated-changes.ts";
 import type { DbConfig } from "../config/subtask-config.ts";
@@ -278,7 +279,7 @@ export async function referenceSystems(
   { definition: { schema, name, columns } }: SourceDefinition,
   signal: AbortSignal,
 ): Promise<ReadonlyMap<string, number>> {
-  const isSpatial = columns.some(({ type }) => /^(?:multi)?(?:point|linestring|polygon)$|^geometry/.test(type.name));
+  const isSpatial = columns.some(({ type }) => typeFacts[type.name].family === "geometry");
   if (connection.flavor !== "mariadb" || !isSpatial) return new Map();
   const { rows } = await connection.query(
     `SELECT G_GEOMETRY_COLUMN, SRID FROM information_schema.GEOMETRY_COLUMNS WHERE G_TABLE_SCHEMA = ${textLiteral(schema)} AND G_TABLE_NAME = ${textLiteral(name)}`,

@@ -1,5 +1,14 @@
 /** What the value of an expression depends on: columns, the session's settings, and the kind of server. */
-import { type ColumnDefinition, findColumn, isRowEnd, isRowStart, quoteIdentifier, readsBytes, type TableDefinition } from "@skein/mysql";
+import {
+  type ColumnDefinition,
+  findColumn,
+  isRowEnd,
+  isRowStart,
+  quoteIdentifier,
+  readsBytes,
+  type TableDefinition,
+  typeFacts,
+} from "@skein/mysql";
 import { type Computed, conversionsOf } from "./conversions.ts";
 
 export function computed(expression: string, type?: Computed["type"]): Computed {
@@ -63,7 +72,7 @@ export function comparesPadded({ generated }: Computed, { columns }: TableDefini
 
 /** MySQL rounds the fractional seconds that do not fit, and MariaDB truncates them. */
 function losesFractions({ type, generated }: Computed, columns: readonly ColumnDefinition[]): boolean {
-  if (generated === undefined || type?.name.includes("time") !== true) return false;
+  if (generated === undefined || type === undefined || !typeFacts[type.name].hasClock) return false;
   return columns.some((input) => mentions(generated.expression, input.name) && (input.type.decimals ?? 0) > (type.decimals ?? 0));
 }
 

@@ -4,6 +4,8 @@ import {
   type DdlDialect,
   ddlErrors,
   type IndexDefinition,
+  isBytesType,
+  isTextType,
   type TableDefinition,
   targetCreateTable,
 } from "@skein/mysql";
@@ -141,7 +143,7 @@ export function targetProblems(
     const column = byName.get(wanted.toLowerCase());
     if (column === undefined) {
       problems.push({ severity: "fail", short_error: `table ${name} lacks the extracted column \`${wanted}\`` });
-    } else if (!/char|text/.test(column.type.name)) {
+    } else if (!isTextType(column.type.name)) {
       problems.push({
         severity: "fail",
         short_error: `extracted column \`${wanted}\` of ${name} is ${column.type.name}, and not a string`,
@@ -246,8 +248,8 @@ function looseDifference(a: TableDefinition, b: TableDefinition): string | null 
   const kindOf = (column: ColumnDefinition) => {
     const { name } = column.type;
     if (name.endsWith("int")) return column.type.unsigned === true ? "whole unsigned" : "whole";
-    if (/text$|char$/.test(name)) return "text";
-    if (/blob$|binary$/.test(name)) return "bytes";
+    if (isTextType(name)) return "text";
+    if (isBytesType(name)) return "bytes";
     return name;
   };
   for (const column of a.columns) {

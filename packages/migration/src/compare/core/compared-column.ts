@@ -2,7 +2,7 @@
  * Reads one column of several tables so that equal values give equal bytes, and different values never do. Sessions are in
  * "bytes" mode and in UTC.
  */
-import { type ByteString, type ColumnType, decodeText, quoteByteString, typeFacts, type Value } from "@skein/mysql";
+import { type ByteString, type ColumnType, decodeText, familyFacts, quoteByteString, typeFacts, type Value } from "@skein/mysql";
 import { bytesOf } from "../../target/core/meta-tables.ts";
 import { canonicalJson } from "./canonical-json.ts";
 
@@ -104,7 +104,7 @@ const printed: ColumnForm = {
 function charsetOf({ name, charset }: ColumnType): string {
   const { family, textForm } = typeFacts[name];
   if (family === "text" || family === "members") return charset === "utf8" ? "utf8mb3" : (charset ?? "binary");
-  return textForm === undefined && ["bytes", "fixedBytes", "geometry", "vector"].includes(family) ? "binary" : "utf8mb4";
+  return textForm === undefined && familyFacts[family].isBinary ? "binary" : "utf8mb4";
 }
 
 function hasKnownText(type: ColumnType): boolean {

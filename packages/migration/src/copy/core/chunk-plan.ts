@@ -12,6 +12,8 @@ import {
   type ByteString,
   type ColumnDefinition,
   type IndexDefinition,
+  isBytesType,
+  isSizedType,
   quoteIdentifier,
   type TableDefinition,
   type TypeName,
@@ -36,7 +38,7 @@ export interface ChunkKey {
   readonly isInteger: boolean;
 }
 
-const isWholeNumber = (name: TypeName) => typeFacts[name].family === "integer" && name !== "year";
+const isWholeNumber = (name: TypeName) => typeFacts[name].bits !== undefined;
 const isDigits = (name: TypeName) => /^(?:integer|decimal)$/.test(typeFacts[name].family);
 /** Their literals are text of ASCII, and compare in the type's own order. */
 const isAsciiText = (name: TypeName) => {
@@ -46,7 +48,7 @@ const isAsciiText = (name: TypeName) => {
 
 /** Types whose values compare the same as a literal as they are ordered in the index. */
 function isOrdered({ type: { name } }: ColumnDefinition): boolean {
-  return isDigits(name) || isAsciiText(name) || /^(?:var)?(?:char|binary)$/.test(name);
+  return isDigits(name) || isAsciiText(name) || isSizedType(name);
 }
 
 /** MariaDB sorts a CHAR with a NO PAD collation with its padding and compares it without, so ranges of it miss rows. */
@@ -79,7 +81,7 @@ export function boundLiteral({ type }: ColumnDefinition, value: ByteString): str
   if (isDigits(type.name)) return value;
   if (isAsciiText(type.name)) return `_latin1'${value}'`;
   const hex = `x'${Buffer.from(value, "latin1").toString("hex")}'`;
-  return type.name.endsWith("binary") ? hex : `_${type.charset ?? "binary"} ${hex}`;
+  return isBytesType(type.name) && isSizedType(type.name) ? hex : `_${type.charset ?? "binary"} ${hex}`;
 }
 
 /** `(a > 1 OR (a = 1 AND b > 2))`: a form that both optimizers read as ranges of the index. */

@@ -2,7 +2,15 @@
  * Turns the source's SHOW CREATE TABLE into a statement for a target of the same family. Reusing the text preserves features that Skein
  * does not model. Names are routed, and details that the servers omit are added.
  */
-import { type ColumnDefinition, outlineStatement, quoteIdentifier, schemaOfName, type TableDefinition } from "@skein/mysql";
+import {
+  type ColumnDefinition,
+  isKeptAsBlob,
+  outlineStatement,
+  quoteIdentifier,
+  schemaOfName,
+  type TableDefinition,
+  typeFacts,
+} from "@skein/mysql";
 import { type NameRoutes, type PlaceName, writtenStatement } from "../../sync/core/written-statement.ts";
 
 export interface CreateTextOptions {
@@ -94,8 +102,9 @@ function linesOf(text: string): string[] {
 
 /** Both families print `DEFAULT NULL`, but MySQL not for types that seldom have a default. */
 function hasNoDefault(item: string, { nullable, type }: ColumnDefinition): boolean {
-  if (!nullable || !/^(?:\w*int|decimal|float|double|bit|year|date|time|datetime|(?:var)?(?:char|binary)|enum|set)$/.test(type.name))
-    return false;
+  const { name } = type;
+  const isExempt = name === "timestamp" || typeFacts[name].packed !== undefined || (isKeptAsBlob(name) && !name.endsWith("point"));
+  if (!nullable || isExempt) return false;
   return !/ (?:DEFAULT|GENERATED|AS|AUTO_INCREMENT)\b/.test(item.replaceAll(/'(?:[^'\\]|\\.|'')*'/g, ""));
 }
 

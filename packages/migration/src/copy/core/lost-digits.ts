@@ -1,6 +1,15 @@
 /** Values that a narrower column of the target would round without an error: servers only note it, also in strict mode. */
 
-import { type ByteString, type ColumnDefinition, isRowEnd, quoteIdentifier, type TableDefinition } from "@skein/mysql";
+import {
+  type ByteString,
+  type ColumnDefinition,
+  isRowEnd,
+  isTextType,
+  quoteIdentifier,
+  type TableDefinition,
+  type TypeName,
+  typeFacts,
+} from "@skein/mysql";
 import { bytesOf } from "../../target/core/meta-tables.ts";
 import { floatDigits, plainInteger, replacesNull, shortTimestampMax } from "../../target/core/strictness.ts";
 
@@ -11,8 +20,8 @@ export interface LostDigits {
 }
 
 const integers = /int$|^year$/;
-const floats = /^(?:float|double)$/;
-const times = /^(?:time|datetime|timestamp)$/;
+const isFloat = (name: TypeName) => typeFacts[name].family === "float";
+const hasClock = (name: TypeName) => typeFacts[name].hasClock === true;
 
 /** `hasShorterTimestamps`: the target's TIMESTAMP ends in 2038, and the source's does not. */
 export function lostDigits(source: TableDefinition, target: TableDefinition, hasShorterTimestamps = false): LostDigits[] {
@@ -33,22 +42,21 @@ export function lostDigits(source: TableDefinition, target: TableDefinition, has
 }
 
 function conditionFor(name: ByteString, { type: from }: ColumnDefinition, { type: to }: ColumnDefinition): ByteString | null {
-  if (from.name === "decimal" || floats.test(from.name)) {
+  if (from.name === "decimal" || isFloat(from.name)) {
     const kept = integers.test(to.name) ? 0 : to.name === "decimal" ? (to.decimals ?? 0) : null;
-    if (kept !== null) return floats.test(from.name) || (from.decimals ?? 0) > kept ? `${name} <> ROUND(${name}, ${kept})` : null;
+    if (kept !== null) return isFloat(from.name) || (from.decimals ?? 0) > kept ? `${name} <> ROUND(${name}, ${kept})` : null;
     // Whole numbers up to 2^24 are the same in both.
     return from.name === "double" && to.name === "float" ? `(${name} <> ROUND(${name}) OR ABS(${name}) > 16777216)` : null;
   }
-  if (/char$|text$/.test(from.name) && integers.test(to.name))
-    return `CONVERT(${name} USING utf8mb4) NOT REGEXP _utf8mb4'${plainInteger.source}'`;
-  if (!times.test(from.name)) return null;
+  if (isTextType(from.name) && integers.test(to.name)) return `CONVERT(${name} USING utf8mb4) NOT REGEXP _utf8mb4'${plainInteger.source}'`;
+  if (!hasClock(from.name)) return null;
   if (to.name === "date") return `TIME(${name}) <> 0`;
   const [own, kept] = [from.decimals ?? 0, to.decimals ?? 0];
-  return times.test(to.name) && own > kept ? `MICROSECOND(${name}) % ${10 ** (6 - kept)} <> 0` : null;
+  return hasClock(to.name) && own > kept ? `MICROSECOND(${name}) % ${10 ** (6 - kept)} <> 0` : null;
 }
 
 function floatConditions(name: ByteString, { type: from }: ColumnDefinition, { type: to }: ColumnDefinition): ByteString[] {
-  if (!floats.test(to.name)) return [];
+  if (!isFloat(to.name)) return [];
   const conditions: ByteString[] = [];
   if (from.name === "decimal" || integers.test(from.name))
     conditions.push(`LENGTH(TRIM('0' FROM REPLACE(REPLACE(${name}, '-', ''), '.', ''))) > ${floatDigits(to)}`);

@@ -1,5 +1,5 @@
 /** Which tables a source's `binlog_row_image` logs incompletely. FULL_NODUP omits only what the before image has. */
-import { type ColumnDefinition, type TableDefinition, typeFacts } from "@skein/mysql";
+import { type ColumnDefinition, isKeptAsBlob, type TableDefinition } from "@skein/mysql";
 
 /** Such changes cannot be replayed over newer rows, so the table is copied from a snapshot. */
 export function isLoggedInPart({ columns }: TableDefinition, rowImage: string): boolean {
@@ -7,6 +7,5 @@ export function isLoggedInPart({ columns }: TableDefinition, rowImage: string): 
 }
 
 export function isBlob({ type }: ColumnDefinition): boolean {
-  const { family, bytesMax } = typeFacts[type.name];
-  return bytesMax !== undefined || ["json", "geometry", "vector", "xml"].includes(family);
+  return isKeptAsBlob(type.name);
 }

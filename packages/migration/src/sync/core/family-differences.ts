@@ -5,8 +5,11 @@ import {
   type ColumnDefinition,
   type ColumnSpec,
   findColumn,
+  isBytesType,
+  isTextOrBytesType,
   type ServerFlavor,
   type TableDefinition,
+  type TypeName,
   typeFacts,
 } from "@skein/mysql";
 import { dependsOnFamily } from "../../check/core/dependencies.ts";
@@ -19,7 +22,7 @@ export interface ValueDifference {
 }
 
 /** Stored as text in MySQL. */
-const mariadbTypes = /^(?:uuid|inet[46])$/;
+const isPacked = (name: TypeName) => typeFacts[name].packed !== undefined;
 
 export function familyDifference(
   change: AlterTable["changes"][number],
@@ -33,8 +36,7 @@ export function familyDifference(
   if (change.kind === "addColumn") return old === undefined ? newColumnDifference(column, targetFlavor) : null;
   if (old === undefined) return null;
   const [from, to] = [old.type.name, column.type.name];
-  const isReformatted =
-    to === "json" ? targetFlavor === "mariadb" : mariadbTypes.test(to) || (mariadbTypes.test(from) && /binary$|blob$/.test(to));
+  const isReformatted = to === "json" ? targetFlavor === "mariadb" : isPacked(to) || (isPacked(from) && isBytesType(to));
   const replacesNulls = old.nullable && column.nullable === false;
   if (from === to && isReformatted && replacesNulls)
     return { condition: `${nameLiteral(old.name)} IS NULL`, problem: `MySQL and MariaDB replace NULL in ${old.name} differently` };
@@ -45,14 +47,14 @@ export function familyDifference(
     };
   }
   // MariaDB converts '12.5' to 12, MySQL to 13.
-  const isString = /char$|text$|binary$|blob$/.test(from) || (from === "json" && targetFlavor === "mariadb");
+  const isString = isTextOrBytesType(from) || (from === "json" && targetFlavor === "mariadb");
   if (isString && to.endsWith("int")) {
     return {
       condition: `CONVERT(${nameLiteral(old.name)} USING utf8mb4) NOT REGEXP ${textLiteral("^-?[0-9]+$")}`,
       problem: `non-integer strings in ${old.name} would be converted differently than in the source`,
     };
   }
-  if (old.type.name.includes("time") && (old.type.decimals ?? 0) > 0 && column.type.name === "date") {
+  if (typeFacts[old.type.name].hasClock && (old.type.decimals ?? 0) > 0 && column.type.name === "date") {
     const value = nameLiteral(old.name);
     // A TIMESTAMP's day ends at some quarter of an hour, depending on the session's time zone.
     const lastMinute = old.type.name === "timestamp" ? `MINUTE(${value}) % 15 = 14` : `EXTRACT(HOUR_MINUTE FROM ${value}) = 2359`;
@@ -61,7 +63,7 @@ export function familyDifference(
       problem: `MySQL rounds the last half second of a day in ${old.name} up to the next date, and MariaDB does not`,
     };
   }
-  if (from.includes("time") && (old.type.decimals ?? 0) > 0 && /int$|^bit$/.test(to)) {
+  if (typeFacts[from].hasClock && (old.type.decimals ?? 0) > 0 && /int$|^bit$/.test(to)) {
     return {
       condition: `MICROSECOND(${nameLiteral(old.name)}) >= 500000`,
       problem: `MySQL rounds the fractional seconds in ${old.name}, and MariaDB truncates them`,
@@ -80,15 +82,17 @@ export function familyDifference(
 }
 
 /** That of an ENUM is its error value, which no default can name. */
-function isZeroOf(type: string, literal: string): boolean {
-  return /char$|text$|binary$|blob$|^set$/.test(type) ? literal === "''" : type !== "enum" && /^b?'?0[-0:. ]*'?$/.test(literal);
+function isZeroOf(type: TypeName | undefined, literal: string): boolean {
+  return type === "set" || (type !== undefined && isTextOrBytesType(type))
+    ? literal === "''"
+    : type !== "enum" && /^b?'?0[-0:. ]*'?$/.test(literal);
 }
 
 /** Where a lenient ALTER forbids NULL, MySQL puts the type's zero in its place. MariaDB puts the old default, unless it copies the table. */
 export function replacedNulls(change: AlterTable["changes"][number], table: TableDefinition | undefined): ValueDifference[] {
   return madeNotNull(change).flatMap((name) => {
     const { defaultSql = "NULL", type } = findColumn(table?.columns ?? [], name) ?? {};
-    const isZero = defaultSql === "NULL" || isZeroOf(type?.name ?? "", defaultSql);
+    const isZero = defaultSql === "NULL" || isZeroOf(type?.name, defaultSql);
     if (isZero) return [];
     // The target knows best whether the column takes NULL. If it does not, IS NULL would match zero dates.
     return { condition: `${nameLiteral(name)} <=> NULL`, problem: `MySQL and MariaDB replace NULL in ${name} differently` };
@@ -104,7 +108,7 @@ function madeNotNull(change: AlterTable["changes"][number]): string[] {
 
 /** For a source that truncates fractional seconds and a target that can only round them. */
 export function roundedFractions(change: AlterTable["changes"][number], table: TableDefinition | undefined): ValueDifference | null {
-  if ((change.kind !== "modifyColumn" && change.kind !== "changeColumn") || !change.column.type.name.includes("time")) return null;
+  if ((change.kind !== "modifyColumn" && change.kind !== "changeColumn") || !typeFacts[change.column.type.name].hasClock) return null;
   const name = change.kind === "changeColumn" ? change.from : change.column.name;
   const old = findColumn(table?.columns ?? [], name);
   const digits = change.column.type.decimals ?? 0;
@@ -169,8 +173,7 @@ function newColumnDifference(
 ): ValueDifference | null {
   const everyRow = (problem: string) => ({ condition: "TRUE", problem });
   const isImplicit = nullable === false && defaultSql === undefined && generated === undefined;
-  if (isImplicit && mariadbTypes.test(type.name))
-    return everyRow(`MariaDB fills the new column ${name} with zeros, and MySQL with an empty string`);
+  if (isImplicit && isPacked(type.name)) return everyRow(`MariaDB fills the new column ${name} with zeros, and MySQL with an empty string`);
   if (dependsOnFamily(defaultSql)) return everyRow(`MySQL and MariaDB may compute the default of ${name} differently`);
   if (type.name !== "json") return null;
   if (isImplicit) return everyRow(`MySQL fills the new column ${name} with JSON null, and MariaDB with an empty string`);

@@ -5,40 +5,21 @@ import {
   columnType,
   type TableDefinition,
   type TableMap,
-  type TypeName,
   typeFacts,
+  typeNames,
 } from "@skein/mysql";
 
 type LoggedColumn = TableMap["columns"][number];
 
 const strings: number[] = [columnType.varchar, columnType.varcharCompressed, columnType.blob, columnType.blobCompressed];
-const binaryForms = { uuid: 16, inet6: 16, inet4: 4 } as const;
-
-/** Types that their number alone tells from the others of their family. */
-const ownNumbers: Partial<Record<TypeName, number>> = {
-  tinyint: columnType.tiny,
-  smallint: columnType.short,
-  mediumint: columnType.int24,
-  int: columnType.long,
-  bigint: columnType.longlong,
-  year: columnType.year,
-  float: columnType.float,
-  double: columnType.double,
-  date: columnType.date,
-  time: columnType.time2,
-  datetime: columnType.datetime2,
-  timestamp: columnType.timestamp2,
-  enum: columnType.enum,
-  set: columnType.set,
-};
+const packedTypes = typeNames.filter((name) => typeFacts[name].packed !== undefined);
 
 /** False only if the binlog rules this type out. */
 export function mayBeLoggedAs({ name, length, decimals = 0 }: ColumnType, logged: LoggedColumn): boolean {
-  const { family } = typeFacts[name];
-  if (family === "temporal" && name !== "date") return logged.type === ownNumbers[name] && logged.meta === decimals;
-  if (name in ownNumbers) return logged.type === ownNumbers[name];
+  const { family, loggedAs, hasClock, packed } = typeFacts[name];
+  if (loggedAs !== undefined) return logged.type === columnType[loggedAs] && (!hasClock || logged.meta === decimals);
   if (family === "decimal") return logged.type === columnType.newdecimal && logged.meta % 256 === decimals;
-  if (family === "fixedBytes") return logged.type === columnType.string && logged.meta === (bytesOf(name) ?? length ?? 1);
+  if (family === "fixedBytes") return logged.type === columnType.string && logged.meta === (packed?.bytes ?? length ?? 1);
   // A character takes one to four bytes.
   if (name === "char") return logged.type === columnType.string && [1, 2, 3, 4].some((bytes) => logged.meta === bytes * (length ?? 1));
   if (family === "text" || family === "bytes") return strings.includes(logged.type);
@@ -65,11 +46,9 @@ export function withColumns(table: TableDefinition, columns: readonly ColumnDefi
 /** The type that a text column of another family stands for, if the binlog has its bytes. */
 export function originalOf(text: ColumnType, logged: LoggedColumn): ColumnType | undefined {
   if (text.name === "longtext" && logged.type === columnType.json) return { name: "json" };
-  const name = (["uuid", "inet6", "inet4"] as const).find((each) => {
+  const name = packedTypes.find((each) => {
     const form = typeFacts[each].textForm;
     return form?.name === text.name && form.length === text.length && mayBeLoggedAs({ name: each }, logged);
   });
   return name && { name };
 }
-
-const bytesOf = (name: TypeName): number | undefined => (binaryForms as Partial<Record<TypeName, number>>)[name];

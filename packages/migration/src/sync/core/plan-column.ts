@@ -96,7 +96,8 @@ export function planColumn(
   const isUtf8 = isText && source.type.charset?.startsWith("utf8") === true;
   const isStoredAsText =
     typeFacts[source.type.name].textForm !== undefined && target !== undefined && typeFacts[target.type.name].family === "text";
-  const asText = !isStoredAsText || family !== "fixedBytes" ? null : source.type.name === "uuid" ? uuidText : addressText;
+  const { packed } = typeFacts[source.type.name];
+  const asText = isStoredAsText && packed !== undefined ? packedTexts[packed.notation] : null;
   const refusesNull = target !== undefined && replacesNull(source, target);
   const isShortYear = target?.type.name === "year" && target.type.length === 2;
   const literal = (value: Value): ByteString => {
@@ -224,6 +225,8 @@ export function isMarked(value: Value): boolean {
 }
 
 /** MariaDB logs UUID, INET4 and INET6 values as bytes. Other families keep them in text columns. */
+const packedTexts = { uuid: uuidText, address: addressText };
+
 function uuidText(bytes: ByteString): ByteString {
   const hex = Array.from(bytes, (byte) => byte.charCodeAt(0).toString(16).padStart(2, "0")).join("");
   return `_ascii'${hex.replace(/^(.{8})(.{4})(.{4})(.{4})/, "$1-$2-$3-$4-")}'`;

@@ -7,6 +7,7 @@ import {
   type ByteString,
   type ColumnDefinition,
   type ColumnType,
+  familyFacts,
   findColumn,
   type TableDefinition,
   typeFacts,
@@ -162,7 +163,7 @@ function isFilledAlike({ type, nullable, defaultSql, onUpdateSql, autoIncrement,
   if (defaultSql === undefined && nullable) return true;
   // Any other time is read in the session's zone.
   if (type.name === "timestamp") return /^(?:NULL|'0000-.*)$/i.test(defaultSql ?? "");
-  if (defaultSql === undefined) return check === undefined && !/^(?:json|geometry|vector|xml)$/.test(typeFacts[type.name].family);
+  if (defaultSql === undefined) return check === undefined && !familyFacts[typeFacts[type.name].family].isBlob;
   return isConstant(defaultSql.replace(/^\((.*)\)$/s, "$1"));
 }
 

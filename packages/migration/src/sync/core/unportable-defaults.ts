@@ -5,6 +5,7 @@ import {
   type ColumnDefinition,
   type ColumnSpec,
   findColumn,
+  isLargeType,
   type ServerFlavor,
   type TableDefinition,
   typeFacts,
@@ -37,7 +38,7 @@ interface Servers {
 /** Whether the target may fill a new column with another value. `sql` is the statement as it was written. */
 export function mayBeMisread({ type, defaultSql = "" }: ColumnSpec, sql: string, servers: Servers): boolean {
   const { source, sourceVersion, isOtherFamily, isOtherVersion } = servers;
-  const isExpression = defaultSql.startsWith("(") || /text$|blob$|^json$/.test(type.name);
+  const isExpression = defaultSql.startsWith("(") || isLargeType(type.name) || type.name === "json";
   // MariaDB garbles a string with a charset when it stores an expression. It gets MySQL's without one, or in hex.
   const isGarbled = ([, charset = "", text = ""]: RegExpExecArray) =>
     source === "mariadb"

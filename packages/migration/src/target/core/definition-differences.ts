@@ -10,6 +10,8 @@ import {
   type ForeignKeyDefinition,
   findColumn,
   type IndexDefinition,
+  isBytesType,
+  isLargeType,
   isRowEnd,
   isRowStart,
   isSameCondition,
@@ -134,7 +136,10 @@ function blobDifferences({ charset, columns }: TableDefinition, target: TableDef
   if (families.source !== "mariadb" || families.target === "mariadb" || /^(?:utf8|binary)/.test(charset)) return [];
   const isText = (column?: ColumnDefinition) => /[^\0-~]/.test(column?.defaultSql ?? "");
   return columns
-    .filter((column) => column.type.name.endsWith("blob") && isText(column) && isText(findColumn(target.columns, column.name)))
+    .filter(
+      (column) =>
+        isBytesType(column.type.name) && isLargeType(column.type.name) && isText(column) && isText(findColumn(target.columns, column.name)),
+    )
     .map(({ name }) => `column ${name}: default is in ${charset} in the source and in UTF-8 in the target`);
 }
 
@@ -304,8 +309,8 @@ function defaultText({ defaultSql, type, generated, autoIncrement }: ColumnDefin
   const bare = isSameFamily ? defaultSql : signed.replace(/^\((?:_\w+ ?)?('(?:[^'\\]|''|\\.)*'|-?[\d.]+|0x\w*|x'')\)$/s, "$1");
   if (!/^(?:'(?:[^'\\]|''|\\.)*'|[-\d.e+]+|[bx]'\w*'|0x\w*)$/s.test(bare)) return computed;
   if (bare === "x''") return "''";
-  if (type.name.endsWith("binary") && target !== "tidb") return bytesText(bare);
-  const holdsBytes = /binary$|blob$/.test(type.name) || type.charset === "binary";
+  if (isBytesType(type.name) && !isLargeType(type.name) && target !== "tidb") return bytesText(bare);
+  const holdsBytes = isBytesType(type.name) || type.charset === "binary";
   if (holdsBytes && (/^0x|^x'|[^\0-~]/.test(bare) || (!isSameFamily && /[^ -~]|\\/.test(bare)))) return "some bytes";
   // For an emoji, MariaDB prints a question mark and MySQL the bytes.
   if (typeof type.charset === "string" && /^0x|\?/.test(bare)) return "some characters";

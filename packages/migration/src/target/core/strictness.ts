@@ -203,7 +203,7 @@ export function hasHiddenDigits(value: number, own: ColumnType, { length = 0, de
 }
 
 function isClock(name: TypeName): boolean {
-  return name === "datetime" || name === "timestamp" || name === "time";
+  return typeFacts[name].hasClock === true;
 }
 
 function fractionBeyond(digits: number, ownDigits: number): ((value: Value) => boolean) | null {
