@@ -62,6 +62,7 @@ export class Liveness {
   /** Must see every message before Raft does. */
   heard({ from, content }: Envelope): void {
     this.#listeners.add(from.storeId);
+    this.#uses.sleep.heard(from.storeId);
     if (content.kind === "alive") this.#leases.announced(from.storeId, content.leaseMs);
     else this.#leases.heard(from.storeId);
   }

@@ -11,6 +11,7 @@ import type { Centres } from "../state/centres.ts";
 import type { Peer } from "../state/peer.ts";
 import type { Replicas } from "../state/replicas.ts";
 import type { Runtime } from "../state/runtime.ts";
+import type { Sleep } from "../turn/sleep.ts";
 
 /** Consecutive failed reports are logged at this interval. */
 const saidEvery = 6;
@@ -22,6 +23,7 @@ interface Uses {
   readonly replicas: Replicas;
   readonly centres: Centres;
   readonly pd: PdLink;
+  readonly sleep: Sleep;
   readonly snapshotSender: SnapshotSender;
   readonly snapshotReceiver: SnapshotReceiver;
   readonly installer: Installer;
@@ -64,7 +66,7 @@ export class Reports {
   }
 
   tick(): void {
-    const { runtime, replicas } = this.#uses;
+    const { runtime, replicas, sleep } = this.#uses;
     // Each tick reports a share of the leaders, so that all are reported within an interval, even those asleep.
     this.sendWaiting();
     const leaders = replicas.peers.size;
@@ -79,7 +81,9 @@ export class Reports {
         next = this.#reportQueue.next();
       }
       if (next.done === true) return;
-      if (!next.value.isDestroyed && next.value.isLeader) this.region(next.value);
+      if (next.value.isDestroyed || !next.value.isLeader) continue;
+      this.region(next.value);
+      sleep.checkFollowers(next.value);
     }
   }
 

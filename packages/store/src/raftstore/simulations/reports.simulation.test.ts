@@ -31,3 +31,24 @@ test("a restarted placement driver gets store and region reports immediately", a
   cluster.pd.restart();
   await cluster.until("all are told of again", () => cluster.pd.stores.size === 3 && cluster.pd.regions.size === 1, 100);
 });
+
+test.each([600, 0])("an idle region reports a dead follower, and no live one, with a store lease of %i ms", async (storeLeaseMs) => {
+  const cluster = new StoreCluster({ seed: 3, stores: 3, options: { storeLeaseMs, peerDownTicks: 100 } });
+  await cluster.start();
+  const { id } = cluster.pd.firstRegion as Region;
+  const reported = new Set<number>();
+  cluster.pd.takes = ({ downPeers }) => {
+    for (const { peerId } of downPeers) reported.add(peerId);
+    return true;
+  };
+  await cluster.sim.pass(60_000);
+  await cluster.until("all sleep", () => cluster.peersOf(id).every(({ isAsleep }) => isAsleep));
+  expect(reported.size).toBe(0);
+  const follower = cluster.up.find(({ store }) => store !== cluster.leader(id)?.store);
+  const [{ id: peerId } = { id: 0 }] = (cluster.pd.regions.get(id)?.region.peers ?? []).filter(
+    ({ storeId }) => storeId === follower?.store.storeId,
+  );
+  cluster.crash(follower?.machine as (typeof cluster.machines)[number]);
+  await cluster.until("it is reported", () => reported.size > 0, 12_000);
+  expect([...reported]).toEqual([peerId]);
+});

@@ -13,6 +13,8 @@ interface Uses {
 }
 
 export class Sleep {
+  /** The tick of each store's last message. */
+  readonly #storeHeardAt = new Map<number, number>();
   readonly #uses: Uses;
 
   constructor(uses: Uses) {
@@ -35,6 +37,23 @@ export class Sleep {
       const leader = peer.raft.leader;
       const storeId = peer.storeOf.get(leader);
       if (leader !== 0 && storeId !== undefined) outbox.notify(peer, { id: leader, storeId }, { kind: "wake" });
+    }
+  }
+
+  heard(storeId: number): void {
+    this.#storeHeardAt.set(storeId, this.#uses.runtime.tick);
+  }
+
+  /** A sleeping leader would never miss a follower, and the placement driver replaces only those that are reported as down. */
+  checkFollowers(leader: Peer): void {
+    if (!leader.isAsleep) return;
+    const { tick, options } = this.#uses.runtime;
+    for (const { id, storeId } of leader.region.peers) {
+      const heardAt = this.#storeHeardAt.get(storeId) ?? 0;
+      // Early enough for a live one to answer before it counts as down.
+      if (id === leader.id || tick - heardAt < options.peerDownTicks / 2) continue;
+      if (leader.isAsleep) this.wake(leader);
+      leader.heardAt?.set(id, heardAt);
     }
   }
 
