@@ -83,6 +83,7 @@ export { ignoresForeignKeys } from "./core/table.ts";
 export {
   familyFacts,
   isBytesType,
+  isIntegerType,
   isKeptAsBlob,
   isLargeType,
   isSizedType,

@@ -11,6 +11,7 @@ import {
   type SessionFacts,
   type TableDefinition,
   type TrackedChange,
+  typeFacts,
   withDefaultSchema,
 } from "@skein/mysql";
 import { type Router, withoutExtracted, withSourceKeys } from "../filter/core/router.ts";
@@ -183,6 +184,6 @@ function hasSameDefault(source: ColumnDefinition, target: ColumnDefinition): boo
 /** A whole number's display width says nothing, and not every server prints it. */
 function factsOf({ type, nullable, generated }: ColumnDefinition): string {
   const { name, length, decimals, unsigned = false, charset, collation, members } = type;
-  const size = /int$|^year$/.test(name) ? null : length;
+  const size = typeFacts[name].family === "integer" ? null : length;
   return JSON.stringify([name, size, decimals, unsigned, charset, collation, members, nullable, generated === undefined]);
 }

@@ -137,6 +137,11 @@ export function isStringType(name: TypeName): boolean {
   return family === "text" || family === "members";
 }
 
+/** TINYINT to BIGINT, but not YEAR. */
+export function isIntegerType(name: TypeName): boolean {
+  return typeFacts[name].bits !== undefined;
+}
+
 /** CHAR, VARCHAR and the TEXT types. */
 export function isTextType(name: TypeName): boolean {
   return typeFacts[name].family === "text";

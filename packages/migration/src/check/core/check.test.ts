@@ -153,6 +153,8 @@ describe("structures", () => {
     expect(shardProblems([plain, more], "pessimistic")[0]?.short_error).toBe("column length mismatch (self: 2 vs other: 3)");
     expect(shardProblems([plain, more], "optimistic")).toEqual([]);
     expect(shardProblems([plain, other], "optimistic")[0]?.short_error).toContain("`id` cannot be joined");
+    const withType = (type: string) => table(`CREATE TABLE t (id int NOT NULL PRIMARY KEY, p ${type})`);
+    expect(shardProblems([withType("int"), withType("point")], "optimistic")[0]?.short_error).toContain("`p` cannot be joined");
     expect(autoIncrementProblems([plain, more])).toHaveLength(2);
     expect(autoIncrementProblems([plain])).toEqual([]);
   });

@@ -5,6 +5,7 @@ import {
   ddlErrors,
   type IndexDefinition,
   isBytesType,
+  isIntegerType,
   isTextType,
   type TableDefinition,
   targetCreateTable,
@@ -223,7 +224,7 @@ export function shardProblems(tables: readonly TableDefinition[], mode: "pessimi
 const typeText = (column: ColumnDefinition): string => {
   const { name, length, decimals, unsigned, members } = column.type;
   // An integer's display width affects only formatting, not its type.
-  const size = name.endsWith("int") ? undefined : length;
+  const size = isIntegerType(name) ? undefined : length;
   return [name, size, decimals, unsigned === true ? "unsigned" : "", members?.join(",")]
     .filter((part) => part !== undefined && part !== "")
     .join(" ");
@@ -247,7 +248,7 @@ function looseDifference(a: TableDefinition, b: TableDefinition): string | null 
   const byName = new Map(b.columns.map((column) => [column.name.toLowerCase(), column]));
   const kindOf = (column: ColumnDefinition) => {
     const { name } = column.type;
-    if (name.endsWith("int")) return column.type.unsigned === true ? "whole unsigned" : "whole";
+    if (isIntegerType(name)) return column.type.unsigned === true ? "whole unsigned" : "whole";
     if (isTextType(name)) return "text";
     if (isBytesType(name)) return "bytes";
     return name;

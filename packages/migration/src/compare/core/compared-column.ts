@@ -2,7 +2,16 @@
  * Reads one column of several tables so that equal values give equal bytes, and different values never do. Sessions are in
  * "bytes" mode and in UTC.
  */
-import { type ByteString, type ColumnType, decodeText, familyFacts, quoteByteString, typeFacts, type Value } from "@skein/mysql";
+import {
+  type ByteString,
+  type ColumnType,
+  decodeText,
+  familyFacts,
+  isIntegerType,
+  quoteByteString,
+  typeFacts,
+  type Value,
+} from "@skein/mysql";
 import { bytesOf } from "../../target/core/meta-tables.ts";
 import { canonicalJson } from "./canonical-json.ts";
 
@@ -62,7 +71,7 @@ function text(charset: string): ColumnForm {
 
 const exactNumber: ColumnForm = {
   ...bytes,
-  select: (sql, { name, zerofill }) => (zerofill !== true && /int$|decimal/.test(name) ? sql : `${sql}+0`),
+  select: (sql, { name, zerofill }) => (zerofill !== true && (isIntegerType(name) || name === "decimal") ? sql : `${sql}+0`),
   literal: (value) => (plainNumber.test(value) ? value : quoteByteString(value)),
   charset: "ascii",
 };

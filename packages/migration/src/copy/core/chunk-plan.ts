@@ -13,6 +13,7 @@ import {
   type ColumnDefinition,
   type IndexDefinition,
   isBytesType,
+  isIntegerType,
   isSizedType,
   quoteIdentifier,
   type TableDefinition,
@@ -38,7 +39,6 @@ export interface ChunkKey {
   readonly isInteger: boolean;
 }
 
-const isWholeNumber = (name: TypeName) => typeFacts[name].bits !== undefined;
 const isDigits = (name: TypeName) => /^(?:integer|decimal)$/.test(typeFacts[name].family);
 /** Their literals are text of ASCII, and compare in the type's own order. */
 const isAsciiText = (name: TypeName) => {
@@ -70,7 +70,7 @@ export function chunkKey(table: TableDefinition): ChunkKey | null {
     if (found === undefined || !isOrdered(found)) break;
     columns.push(found);
   }
-  const isInteger = index.parts.length === 1 && isWholeNumber(columns[0]?.type.name ?? "json");
+  const isInteger = index.parts.length === 1 && isIntegerType(columns[0]?.type.name ?? "json");
   return { index: index.name, columns, isInteger };
 }
 

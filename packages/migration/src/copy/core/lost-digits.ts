@@ -3,6 +3,7 @@
 import {
   type ByteString,
   type ColumnDefinition,
+  type ColumnType,
   isRowEnd,
   isTextType,
   quoteIdentifier,
@@ -19,7 +20,7 @@ export interface LostDigits {
   readonly condition: ByteString;
 }
 
-const integers = /int$|^year$/;
+const isWhole = ({ name }: ColumnType) => typeFacts[name].family === "integer";
 const isFloat = (name: TypeName) => typeFacts[name].family === "float";
 const hasClock = (name: TypeName) => typeFacts[name].hasClock === true;
 
@@ -43,12 +44,12 @@ export function lostDigits(source: TableDefinition, target: TableDefinition, has
 
 function conditionFor(name: ByteString, { type: from }: ColumnDefinition, { type: to }: ColumnDefinition): ByteString | null {
   if (from.name === "decimal" || isFloat(from.name)) {
-    const kept = integers.test(to.name) ? 0 : to.name === "decimal" ? (to.decimals ?? 0) : null;
+    const kept = isWhole(to) ? 0 : to.name === "decimal" ? (to.decimals ?? 0) : null;
     if (kept !== null) return isFloat(from.name) || (from.decimals ?? 0) > kept ? `${name} <> ROUND(${name}, ${kept})` : null;
     // Whole numbers up to 2^24 are the same in both.
     return from.name === "double" && to.name === "float" ? `(${name} <> ROUND(${name}) OR ABS(${name}) > 16777216)` : null;
   }
-  if (isTextType(from.name) && integers.test(to.name)) return `CONVERT(${name} USING utf8mb4) NOT REGEXP _utf8mb4'${plainInteger.source}'`;
+  if (isTextType(from.name) && isWhole(to)) return `CONVERT(${name} USING utf8mb4) NOT REGEXP _utf8mb4'${plainInteger.source}'`;
   if (!hasClock(from.name)) return null;
   if (to.name === "date") return `TIME(${name}) <> 0`;
   const [own, kept] = [from.decimals ?? 0, to.decimals ?? 0];
@@ -58,7 +59,7 @@ function conditionFor(name: ByteString, { type: from }: ColumnDefinition, { type
 function floatConditions(name: ByteString, { type: from }: ColumnDefinition, { type: to }: ColumnDefinition): ByteString[] {
   if (!isFloat(to.name)) return [];
   const conditions: ByteString[] = [];
-  if (from.name === "decimal" || integers.test(from.name))
+  if (from.name === "decimal" || isWhole(from))
     conditions.push(`LENGTH(TRIM('0' FROM REPLACE(REPLACE(${name}, '-', ''), '.', ''))) > ${floatDigits(to)}`);
   if (to.decimals !== undefined && to.decimals < (from.decimals ?? Infinity)) conditions.push(`${name} <> ROUND(${name}, ${to.decimals})`);
   return conditions;

@@ -1,5 +1,12 @@
 /** Compares the structures of shards, which may be on servers of different families and versions. */
-import { type ColumnDefinition, type IndexDefinition, type IndexPart, isSameExpression, type TableDefinition } from "@skein/mysql";
+import {
+  type ColumnDefinition,
+  type IndexDefinition,
+  type IndexPart,
+  isSameExpression,
+  type TableDefinition,
+  typeFacts,
+} from "@skein/mysql";
 import { holdsAllValues } from "../../target/core/strictness.ts";
 
 /** Without its name, so that equal shards share one value. */
@@ -96,7 +103,7 @@ function defaultText({ defaultSql, nullable }: ColumnDefinition): string {
 
 /** An integer's display width says nothing, and not every server prints it. */
 export function typeText({ type: { name, length, decimals, unsigned, members }, nullable }: ColumnDefinition): string {
-  const sizes = members ?? (/int$|^year$/.test(name) ? [] : [length, decimals].filter((size) => size !== undefined));
+  const sizes = members ?? (typeFacts[name].family === "integer" ? [] : [length, decimals].filter((size) => size !== undefined));
   return `${name}${sizes.length > 0 ? `(${sizes.join(",")})` : ""}${unsigned === true ? " unsigned" : ""}${nullable ? "" : " not null"}`;
 }
 

@@ -6,6 +6,7 @@ import {
   type ColumnSpec,
   findColumn,
   isBytesType,
+  isIntegerType,
   isTextOrBytesType,
   type ServerFlavor,
   type TableDefinition,
@@ -48,7 +49,7 @@ export function familyDifference(
   }
   // MariaDB converts '12.5' to 12, MySQL to 13.
   const isString = isTextOrBytesType(from) || (from === "json" && targetFlavor === "mariadb");
-  if (isString && to.endsWith("int")) {
+  if (isString && isIntegerType(to)) {
     return {
       condition: `CONVERT(${nameLiteral(old.name)} USING utf8mb4) NOT REGEXP ${textLiteral("^-?[0-9]+$")}`,
       problem: `non-integer strings in ${old.name} would be converted differently than in the source`,
@@ -63,13 +64,13 @@ export function familyDifference(
       problem: `MySQL rounds the last half second of a day in ${old.name} up to the next date, and MariaDB does not`,
     };
   }
-  if (typeFacts[from].hasClock && (old.type.decimals ?? 0) > 0 && /int$|^bit$/.test(to)) {
+  if (typeFacts[from].hasClock && (old.type.decimals ?? 0) > 0 && (isIntegerType(to) || to === "bit")) {
     return {
       condition: `MICROSECOND(${nameLiteral(old.name)}) >= 500000`,
       problem: `MySQL rounds the fractional seconds in ${old.name}, and MariaDB truncates them`,
     };
   }
-  if (/int$|^(?:decimal|float|double|year|bit)$/.test(old.type.name) && column.type.members?.some((member) => /^-?[\d.]+$/.test(member))) {
+  if (/^(?:integer|decimal|float|bit)$/.test(typeFacts[from].family) && column.type.members?.some((member) => /^-?[\d.]+$/.test(member))) {
     return {
       condition: `${nameLiteral(old.name)} IS NOT NULL`,
       problem: `MySQL and MariaDB disagree on whether a number in ${old.name} is a member's name or its position`,

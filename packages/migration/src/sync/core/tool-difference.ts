@@ -9,6 +9,7 @@ import {
   type ColumnType,
   familyFacts,
   findColumn,
+  isIntegerType,
   type TableDefinition,
   typeFacts,
 } from "@skein/mysql";
@@ -169,8 +170,7 @@ function isFilledAlike({ type, nullable, defaultSql, onUpdateSql, autoIncrement,
 
 /** Between types, an ALTER and an INSERT follow different rules: for one, 2 is the member '2' of an ENUM, for the other its second. */
 function isConvertedAlike(from: ColumnType, to: ColumnType, isGhost: boolean): boolean {
-  const isInteger = ({ name }: ColumnType) => name.endsWith("int");
-  if (isInteger(from) && isInteger(to)) return true;
+  if (isIntegerType(from.name) && isIntegerType(to.name)) return true;
   if (typeFacts[from.name].family !== typeFacts[to.name].family) return false;
   // These keep their bytes.
   const own = to.charset === "utf8mb4" && /^(?:ascii|utf8(?:mb3)?)$/.test(from.charset ?? "") ? { ...from, charset: to.charset } : from;

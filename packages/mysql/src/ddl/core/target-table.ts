@@ -1,7 +1,7 @@
 /** Builds the CREATE TABLE that reproduces a tracked table in a target of any family. */
 import { quoteTable } from "../../core/quote.ts";
 import type { ColumnDefinition, IndexDefinition, TableDefinition } from "../../core/table.ts";
-import { isLargeType } from "../../core/type-facts.ts";
+import { isLargeType, typeFacts } from "../../core/type-facts.ts";
 import { columnsIn } from "./alter-table.ts";
 import type { CheckSpec, ColumnSpec, CreateTable, IndexSpec, PeriodSpec, TableOption, TypeSpec } from "./ast.ts";
 import type { DdlDialect } from "./collations.ts";
@@ -147,7 +147,7 @@ function asWritten(sql: string): string {
 /** Display widths mean nothing to MySQL and TiDB, except with ZEROFILL and to mark a boolean. */
 function withoutDisplayWidth(column: ColumnSpec): ColumnSpec {
   const { length, ...type } = column.type;
-  const isInteger = /int$|^year$/.test(type.name);
+  const isInteger = typeFacts[type.name].family === "integer";
   if (!isInteger || type.zerofill || (type.name === "tinyint" && length === 1)) return column;
   return { ...column, type };
 }
