@@ -2,9 +2,10 @@
  * A target in memory: unique keys, all-or-nothing transactions, the fence and the checkpoint table, driven by the statements that
  * replication really sends. Each transaction waits at a gate, so that a test decides in which order they commit and which never do.
  */
-import type { Connection, ExecuteResult, ResultSet } from "@skein/mysql";
+import { type Connection, type ExecuteResult, MysqlServerError, type ResultSet } from "@skein/mysql";
 import { dmErrors } from "../../errors.ts";
-import type { Target, TransactionOptions } from "../../target/target.ts";
+import { codedTargetError, type Target, type TransactionOptions } from "../../target/target.ts";
+import { StatementFailure } from "../../target/target-errors.ts";
 
 type MemoryRow = Readonly<Record<string, string>>;
 
@@ -46,20 +47,21 @@ export class MemoryServer {
     for (const { table, rows } of state) table.rows = rows;
   }
 
-  /** Rows that were removed; 0 for other statements. */
+  /** Returns the affected rows, counted as a server does for a session that asks for matches. */
   execute(sql: string): number {
     if (sql.startsWith("SET ")) return 0;
     const put = /^(INSERT|REPLACE) INTO (\S+) (\([^)]*\)) VALUES (.*?)(?: ON DUPLICATE KEY UPDATE (.*))?$/s.exec(sql);
     if (put !== null) {
       const [, verb, name, columnText, values, updates] = put as unknown as string[];
       const columns = splitList((columnText as string).slice(1, -1)).map(bare);
+      let count = 0;
       for (const group of splitList(values as string)) {
         const texts = splitList(group.slice(1, -1));
         const row = Object.fromEntries(columns.map((column, at) => [column, texts[at] as string]));
         const changed = updates === undefined ? null : splitList(updates).map((part) => bare(part.split("=")[0] as string));
-        this.#put(this.#table(name as string), row, verb as string, changed);
+        count += this.#put(this.#table(name as string), row, verb as string, changed);
       }
-      return 0;
+      return count;
     }
     const removal = /^DELETE FROM (\S+) WHERE (.*?)(?: LIMIT (\d+))?$/s.exec(sql);
     if (removal !== null) {
@@ -76,8 +78,8 @@ export class MemoryServer {
     const at = table.rows.findIndex(condition(update[3] as string));
     if (at === -1) return 0;
     const changes = splitList(update[2] as string).map((part) => part.split("=") as [string, string]);
-    table.rows = table.rows.with(at, { ...table.rows[at], ...Object.fromEntries(changes.map(([name, value]) => [bare(name), value])) });
-    return 0;
+    changeRow(table, at, Object.fromEntries(changes.map(([name, value]) => [bare(name), value])));
+    return 1;
   }
 
   /** Answers the two questions that precede a removal from a table without a key: its first matches, or its copies of each row. */
@@ -97,16 +99,43 @@ export class MemoryServer {
     return table;
   }
 
-  #put(table: MemoryTable, row: MemoryRow, verb: string, changed: readonly string[] | null): void {
-    const clash = (other: MemoryRow) =>
-      table.uniques.some((key) => key.every((column) => row[column] !== "NULL" && row[column] === other[column]));
-    const at = table.rows.findIndex(clash);
-    if (at === -1) table.rows = [...table.rows, row];
-    else if (verb === "REPLACE") table.rows = [...table.rows.filter((other) => !clash(other)), row];
-    else if (changed !== null) {
-      table.rows = table.rows.with(at, { ...table.rows[at], ...Object.fromEntries(changed.map((name) => [name, row[name] as string])) });
-    } else throw new Error(`duplicate entry: ${JSON.stringify(row)}`);
+  #put(table: MemoryTable, row: MemoryRow, verb: string, changed: readonly string[] | null): number {
+    const { rows } = table;
+    const at = clashIn(table, row);
+    if (at !== -1 && changed !== null) {
+      changeRow(table, at, Object.fromEntries(changed.map((name) => [name, row[name] as string])));
+      return changed.every((name) => rows[at]?.[name] === row[name]) ? 1 : 2;
+    }
+    if (at !== -1 && verb !== "REPLACE") throw duplicate(row);
+    const kept = rows.filter((other) => !table.uniques.some((key) => sharesKey(key, row, other)));
+    table.rows = [...kept, row];
+    return rows.length - kept.length + 1;
   }
+}
+
+function changeRow(table: MemoryTable, at: number, values: MemoryRow): void {
+  const row = { ...table.rows[at], ...values };
+  if (clashIn(table, row, at) !== -1) throw duplicate(row);
+  table.rows = table.rows.with(at, row);
+}
+
+/** The index of the row in the way, or -1. Keys are tried in their order, as a server does. */
+function clashIn({ uniques, rows }: MemoryTable, row: MemoryRow, ownIndex = -1): number {
+  return uniques.map((key) => rows.findIndex((other, at) => at !== ownIndex && sharesKey(key, row, other))).find((at) => at !== -1) ?? -1;
+}
+
+function sharesKey(key: readonly string[], row: MemoryRow, other: MemoryRow): boolean {
+  return key.every((column) => row[column] !== "NULL" && row[column] === other[column]);
+}
+
+function duplicate(row: MemoryRow): Error {
+  return new MysqlServerError(1062, "23000", `Duplicate entry ${JSON.stringify(row)}`);
+}
+
+/** The value of a literal. Backslashes escape only quotes and themselves in the texts that are stored here. */
+function valueOf(text: string | undefined): string | null {
+  if (text === undefined || text === "NULL") return null;
+  return /^(?:_utf8mb4)?'(.*)'$/s.exec(text)?.[1]?.replace(/\\(.)|'(')/gs, "$1$2") ?? text;
 }
 
 /** Splits at separators that are outside of quotes and parentheses. */
@@ -117,7 +146,8 @@ function splitList(text: string, separator = ","): string[] {
   let isQuoted = false;
   for (let at = 0; at < text.length; at++) {
     const char = text[at];
-    if (char === "'") isQuoted = !isQuoted;
+    if (isQuoted && char === "\\") at++;
+    else if (char === "'") isQuoted = !isQuoted;
     else if (isQuoted) continue;
     else if (char === "(") depth++;
     else if (char === ")") depth--;
@@ -149,11 +179,12 @@ function condition(text: string): (row: MemoryRow) => boolean {
     if (within !== null) {
       const names = splitList((within[1] as string).replace(/^\((.*)\)$/, "$1")).map(bare);
       const lists = new Set(splitList(within[2] as string).map((item) => item.replace(/^\((.*)\)$/s, "$1")));
-      return (row) => lists.has(names.map((name) => row[name]).join());
+      return (row) => names.every((name) => row[name] !== "NULL") && lists.has(names.map((name) => row[name]).join());
     }
-    const [name, value] = part.endsWith(" IS NULL") ? [part.slice(0, -8), "NULL"] : part.split(" = ");
+    if (part.endsWith(" IS NULL")) return (row) => row[bare(part.slice(0, -" IS NULL".length))] === "NULL";
+    const [name, value] = part.split(" = ");
     const column = bare(name as string);
-    return (row) => row[column] === value;
+    return (row) => value !== "NULL" && row[column] === value;
   });
   return (row) => parts.every((matches) => matches(row));
 }
@@ -210,64 +241,71 @@ export class MemoryTarget implements Target {
     const columns = isOne ? ["binlog_name", "binlog_pos", "exit_safe_binlog_pos"] : checkpointColumns;
     const wanted = isOne ? condition(/WHERE (.*?) LOCK/.exec(sql)?.[1] ?? "") : () => true;
     const rows = (this.#options.server.tables.get(checkpointTable)?.rows ?? []).filter(wanted);
-    const value = (text: string | undefined) =>
-      text === undefined || text === "NULL" ? null : text.replace(/^_utf8mb4/, "").replace(/^'(.*)'$/s, "$1");
-    return { columns: [], rows: rows.map((row) => columns.map((column) => value(row[column]))) };
+    const name = (row: MemoryRow) => `${valueOf(row["cp_schema"])}\0${valueOf(row["cp_table"])}`;
+    rows.sort((a, b) => (name(a) < name(b) ? -1 : 1));
+    return { columns: [], rows: rows.map((row) => columns.map((column) => valueOf(row[column]))) };
   }
 
   async transaction(statements: readonly string[], options: TransactionOptions = {}): Promise<ExecuteResult[]> {
-    const { server, broken } = this.#options;
     const parts =
-      broken === "oneTransaction"
+      this.#options.broken === "oneTransaction"
         ? [statements.filter((statement) => !isCheckpoint(statement)), statements.filter(isCheckpoint)].filter((part) => part.length > 0)
         : [statements];
+    let results: ExecuteResult[] = [];
     for (const part of parts) {
-      for (let current = part; ; ) {
-        const { isUnknown } = await this.#options.gate();
-        this.#checkEpoch();
-        server.run(current);
-        if (!isUnknown) break;
-        if (options.wasApplied !== undefined) {
-          // Only reads the checkpoint row.
-          if (await options.wasApplied(this as unknown as Connection)) break;
-        } else if (options.repeat === undefined) throw dmErrors.databaseInvalidConnection([]);
-        else current = options.repeat();
-      }
+      results = await this.#retried(options, (isRepeated) => {
+        const answers = (isRepeated ? (options.repeat?.() ?? part) : part).map((sql) => this.#execute(sql));
+        if (!isRepeated) options.onResults?.(answers);
+        return options.beforeCommit === undefined ? answers : options.beforeCommit().then(() => answers);
+      });
     }
-    return [];
+    return results;
   }
 
   /** The body is given no more than replication asks of a connection. */
-  async transactionWith<T>(body: (connection: Connection) => Promise<T>, options: TransactionOptions = {}): Promise<T> {
-    const { server, broken } = this.#options;
-    for (;;) {
-      const { isUnknown } = await this.#options.gate();
+  transactionWith<T>(body: (connection: Connection) => Promise<T>, options: TransactionOptions = {}): Promise<T> {
+    const { server, broken, gate } = this.#options;
+    const executeAll = async (statements: readonly string[]) => {
+      const results: ExecuteResult[] = [];
+      for (const sql of statements) {
+        if (broken === "oneTransaction" && isCheckpoint(sql)) await gate();
+        results.push(this.#execute(sql));
+      }
+      return results;
+    };
+    return this.#retried(options, () => body({ executeAll, query: async (sql: string) => server.select(sql) } as unknown as Connection));
+  }
+
+  /** Nothing isolates transactions here: the gate must not let one begin while another waits in `run`. */
+  async #retried<T>(options: TransactionOptions, run: (isRepeated: boolean) => T | Promise<T>): Promise<T> {
+    const { server, gate } = this.#options;
+    for (let isRepeated = false; ; ) {
+      const { isUnknown } = await gate();
       this.#checkEpoch();
       const before = server.state();
-      const executeAll = async (statements: readonly string[]) => {
-        const results: { readonly affectedRows: number }[] = [];
-        for (const sql of statements) {
-          if (broken === "oneTransaction" && isCheckpoint(sql)) await this.#options.gate();
-          results.push({ affectedRows: server.execute(sql) });
-        }
-        return results;
-      };
       let result: T;
       try {
-        result = await body({ executeAll, query: async (sql: string) => server.select(sql) } as unknown as Connection);
+        result = await run(isRepeated);
       } catch (error) {
         server.restore(before);
-        throw error;
+        throw error instanceof StatementFailure ? codedTargetError(error.cause, error.statement) : codedTargetError(error, "a transaction");
       }
       if (!isUnknown) return result;
-      if (options.wasApplied === undefined) throw dmErrors.databaseInvalidConnection([]);
-      if (await options.wasApplied(this as unknown as Connection)) return result;
+      if (options.wasApplied !== undefined) {
+        // It only reads the checkpoint row. As on a server, the result is lost with the connection.
+        if (await options.wasApplied(this as unknown as Connection)) return undefined as T;
+      } else if (options.repeat === undefined) throw dmErrors.databaseInvalidConnection([]);
+      else isRepeated = true;
     }
+  }
+
+  #execute(sql: string): ExecuteResult {
+    return { affectedRows: this.#options.server.execute(sql), insertId: 0n, warnings: 0, info: "" };
   }
 
   #checkEpoch(): void {
     const { server, broken } = this.#options;
-    if (server.epoch === this.epoch || broken === "fence") return;
+    if ((this.epoch !== 0 && server.epoch === this.epoch) || broken === "fence") return;
     this.fencedCount++;
     throw dmErrors.fenced([this.sourceId, this.epoch, String(server.epoch), "other"]);
   }
