@@ -56,6 +56,11 @@ export class MemorySource {
     return this.#log.length;
   }
 
+  /** What the clients did, so that a real server can do the same. */
+  get transactions(): readonly LoggedTransaction[] {
+    return this.#log;
+  }
+
   #push(steps: readonly Step[], end: End): void {
     this.#log.push({ steps, end });
     this.history.push({ t: [...this.#t.values()], k: this.#k });
@@ -79,7 +84,8 @@ export class MemorySource {
       }
     };
     addChanges();
-    if (this.#random.chance(0.15)) {
+    // MariaDB logs no savepoint that precedes all changes: what is undone there becomes a rolled back transaction of its own.
+    if (steps.length > 0 && this.#random.chance(0.15)) {
       const saved = { t: new Map(this.#t), k: this.#k };
       steps.push({ sql: "SAVEPOINT `s`" });
       addChanges();
@@ -87,7 +93,7 @@ export class MemorySource {
       restore(saved);
       addChanges();
     }
-    if (!steps.some((step) => "table" in step)) return;
+    if (steps.length === 0) return;
     const isRolledBack = this.#random.chance(0.1);
     if (isRolledBack) restore(before);
     this.#push(steps, isRolledBack ? "rollback" : "commit");
@@ -137,6 +143,7 @@ export class MemorySource {
         const to = random.chance(0.3) ? random.below(12) : id;
         if (before === undefined || (to !== id && t.has(to)) || !isFree(u, id)) return null;
         const after: Row = [to, u, random.below(9)];
+        if (after.join() === before.join()) return null; // servers log only rows that changed
         t.delete(id);
         t.set(to, after);
         return { table: "t", action: "update", rows: [before, after] };
@@ -209,8 +216,10 @@ export class MemoryLog {
       }
       if (end === "commit") add({ kind: "xid", xid: 1n }, true);
       else if (end === "rollback") query("rollback", "ROLLBACK", true);
-      else if ("prepare" in end) add({ kind: "xaPrepare", xid: end.prepare, onePhase: false }, true);
-      else query("xa", end.sql, true);
+      else if ("prepare" in end) {
+        query("xa", `XA END ${end.prepare}`);
+        add({ kind: "xaPrepare", xid: end.prepare, onePhase: false }, true);
+      } else query("xa", end.sql, true);
       const startOffset = events[0]?.startOffset as number;
       const isInPayload = ({ kind }: BinlogEvent) => isCompressed && kind !== "gtid";
       this.transactions.push(
