@@ -163,6 +163,8 @@ class Walk {
     const kinds = args.map((arg) => this.#kind(arg));
     const [first = "null", second = "null"] = kinds;
     if (mixesTimes(name, kinds) || isChangedTextCall(name, args)) this.dependsOnVersion = true;
+    // The families number the weeks and days of a zero date differently.
+    if (name === "date_format" && args[1]?.kind === "literal" && /%[UuVvXxj]/.test(args[1].value)) this.#unknown();
     if (name === "date_add" || name === "date_sub") {
       this.#convert(first, "moment");
       const unit = args[2];

@@ -82,6 +82,7 @@ test.each([
   "TEXT AS (hex(cast(s as binary(4))))",
   "INT AS (year(y))",
   "TEXT AS (char(a))",
+  "TEXT AS (date_format(d, '%x-%v'))",
 ])("the families convert the values of %s differently", (column) => {
   expect([codes(`${inputs}, g ${column}`), codes(`${inputs}, g ${column}`, false, true)]).toEqual([[], [26106]]);
 });
