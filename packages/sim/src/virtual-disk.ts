@@ -35,6 +35,7 @@ export class VirtualDisk implements Disk {
   #names = new Map<string, Inode | "folder">([["/", "folder"]]);
   #durableNames = new Map<string, Inode | "folder">([["/", "folder"]]);
   #changes: NameChange[] = [];
+  #temporaryCount = 0;
   faults: DiskFaults = {};
 
   constructor(random: Random, nowMs: () => number) {
@@ -66,7 +67,7 @@ export class VirtualDisk implements Disk {
   forLife(isDead: () => boolean): Disk {
     const disk: Disk = whileAlive<Disk>(this, isDead, {
       open: async (...args) => whileAlive(await this.open(...args), isDead),
-      writeFileAtomic: (path, data) => writeAtomically(disk, path, data), // step by step, so that it can die in between
+      writeFileAtomic: (path, data) => this.#writeAtomically(disk, path, data), // step by step, so that it can die in between
     });
     return disk;
   }
@@ -78,22 +79,31 @@ export class VirtualDisk implements Disk {
     inode.durable = copyBytes(inode.content);
   }
 
-  async open(path: string, options: { create?: boolean; readOnly?: boolean } = {}): Promise<DiskFile> {
-    const name = posix.normalize(path);
+  async open(path: string, options: { create?: boolean; readOnly?: boolean; direct?: boolean } = {}): Promise<DiskFile> {
+    const name = nameOf(path);
     if (!this.#names.has(name)) {
-      if (options.create !== true || options.readOnly === true) throw systemError("ENOENT", `open '${path}'`);
+      if (options.create !== true || options.readOnly === true || options.direct === true) throw this.#missing(name);
       this.#requireFolder(posix.dirname(name));
       const inode: Inode = { content: new Uint8Array(0), durable: new Uint8Array(0), unsynced: [], modifiedMs: this.#nowMs() };
       this.#change(posix.dirname(name), (names) => names.set(name, inode));
     }
     const inode = this.#file(name);
-    const writable = () => {
-      if (options.readOnly === true) throw systemError("EBADF", `write '${path}'`);
+    let isClosed = false;
+    const requireOpen = () => {
+      if (isClosed) throw systemError("EBADF", `closed '${path}'`);
+    };
+    const close = async () => {
+      isClosed = true;
     };
     const file: DiskFile = {
-      read: async (offset, length) => copyBytes(inode.content, offset, offset + length),
+      read: async (offset, length) => {
+        requireOpen();
+        return copyBytes(inode.content, offset, offset + length);
+      },
       write: async (offset, data) => {
-        writable();
+        if (data.length === 0) return;
+        requireOpen();
+        if (options.readOnly === true) throw systemError("EBADF", `write '${path}'`);
         if (this.#random.chance(this.faults.writeFails ?? 0)) throw systemError("EIO", `write '${path}'`);
         const growth = Math.max(0, offset + data.length - inode.content.length);
         if (this.#usedBytes() + growth > (this.faults.capacityBytes ?? Number.POSITIVE_INFINITY))
@@ -103,6 +113,7 @@ export class VirtualDisk implements Disk {
         inode.modifiedMs = this.#nowMs();
       },
       sync: async () => {
+        requireOpen();
         if (this.#random.chance(this.faults.syncFails ?? 0)) {
           inode.unsynced = inode.unsynced.filter(() => this.#random.chance(0.5));
           throw systemError("EIO", `fsync '${path}'`);
@@ -111,13 +122,17 @@ export class VirtualDisk implements Disk {
         inode.unsynced = [];
       },
       truncate: async (length) => {
-        writable();
+        requireOpen();
+        if (options.readOnly === true) throw systemError("EINVAL", `ftruncate '${path}'`);
         inode.content = resize(inode.content, length);
         inode.durable = resize(inode.durable, Math.min(length, inode.durable.length));
       },
-      size: async () => inode.content.length,
-      close: async () => {},
-      [Symbol.asyncDispose]: async () => {},
+      size: async () => {
+        requireOpen();
+        return inode.content.length;
+      },
+      close,
+      [Symbol.asyncDispose]: close,
     };
     return file;
   }
@@ -130,11 +145,11 @@ export class VirtualDisk implements Disk {
   }
 
   writeFileAtomic(path: string, data: Uint8Array | string): Promise<void> {
-    return writeAtomically(this, path, data);
+    return this.#writeAtomically(this, path, data);
   }
 
   async list(path: string): Promise<string[]> {
-    const folder = posix.normalize(path);
+    const folder = nameOf(path);
     this.#requireFolder(folder);
     const prefix = folder === "/" ? "/" : `${folder}/`;
     const inside = [...this.#names.keys()].filter((name) => name.startsWith(prefix) && name !== folder);
@@ -142,7 +157,7 @@ export class VirtualDisk implements Disk {
   }
 
   async stat(path: string) {
-    const entry = this.#names.get(posix.normalize(path));
+    const entry = this.#names.get(nameOf(path));
     if (entry === undefined) return null;
     return entry === "folder"
       ? ({ kind: "folder", sizeBytes: 0, modifiedMs: 0 } as const)
@@ -150,24 +165,40 @@ export class VirtualDisk implements Disk {
   }
 
   async makeFolder(path: string): Promise<void> {
-    const name = posix.normalize(path);
+    const name = nameOf(path);
     if (this.#names.get(name) === "folder") return;
-    if (name !== "/") await this.makeFolder(posix.dirname(name));
+    if (this.#names.has(name)) throw systemError("EEXIST", `mkdir '${path}'`);
+    if (!this.#names.has(posix.dirname(name))) await this.makeFolder(posix.dirname(name));
+    this.#requireFolder(posix.dirname(name));
     this.#change(posix.dirname(name), (names) => names.set(name, "folder"));
   }
 
   async rename(from: string, to: string): Promise<void> {
-    const inode = this.#file(from);
-    const [source, target] = [posix.normalize(from), posix.normalize(to)];
+    const [source, target] = [nameOf(from), nameOf(to)];
+    const entry = this.#entry(source);
+    this.#requireFolder(posix.dirname(target));
+    if (source === target) return;
+    const refusal = (code: string) => systemError(code, `rename '${from}' -> '${to}'`);
+    const replaced = this.#names.get(target);
+    if (entry !== "folder" && replaced === "folder") throw refusal("EISDIR");
+    if (entry === "folder") {
+      if (target.startsWith(`${source}/`)) throw refusal("EINVAL");
+      if (replaced !== undefined && replaced !== "folder") throw refusal("ENOTDIR");
+      if (this.#names.keys().some((name) => name.startsWith(`${target}/`))) throw refusal("ENOTEMPTY");
+    }
+    const moved = [...this.#names].filter(([name]) => name === source || name.startsWith(`${source}/`));
     this.#change(posix.dirname(target), (names) => {
-      names.delete(source);
-      names.set(target, inode);
+      for (const [name, each] of moved) {
+        names.delete(name);
+        names.set(target + name.slice(source.length), each);
+      }
     });
   }
 
   async remove(path: string, options: { recursive?: boolean } = {}): Promise<void> {
-    const name = posix.normalize(path);
+    const name = nameOf(path);
     if (!this.#names.has(name)) return;
+    if (this.#names.get(name) === "folder" && options.recursive !== true) throw systemError("ERR_FS_EISDIR", `rm '${path}'`);
     this.#change(posix.dirname(name), (names) => {
       names.delete(name);
       if (options.recursive === true) for (const other of names.keys()) if (other.startsWith(`${name}/`)) names.delete(other);
@@ -175,12 +206,14 @@ export class VirtualDisk implements Disk {
   }
 
   async syncFolder(path: string): Promise<void> {
-    const folder = posix.normalize(path);
+    const folder = nameOf(path);
+    this.#entry(folder);
     const upTo = this.#changes.findLastIndex((change) => change.folder === folder);
     for (const change of this.#changes.splice(0, upTo + 1)) change.apply(this.#durableNames); // in order: a journal commits what came before too
   }
 
-  async freeSpace() {
+  async freeSpace(path = "/") {
+    this.#entry(nameOf(path));
     const totalBytes = this.faults.capacityBytes ?? 2 ** 40;
     return { totalBytes, availableBytes: Math.max(0, totalBytes - this.#usedBytes()) };
   }
@@ -190,15 +223,42 @@ export class VirtualDisk implements Disk {
     this.#changes.push({ folder, apply });
   }
 
+  async #writeAtomically(disk: Disk, path: string, data: Uint8Array | string): Promise<void> {
+    // A name of its own, as on a real disk: writers do not meet, and what a crash leaves behind stays.
+    const temporary = `${path}.${(this.#temporaryCount++).toString(16).padStart(12, "0")}.tmp`;
+    try {
+      await using file = await disk.open(temporary, { create: true });
+      await file.write(0, typeof data === "string" ? new TextEncoder().encode(data) : data);
+      await file.sync();
+      await disk.rename(temporary, path);
+    } catch (error) {
+      await disk.remove(temporary);
+      throw error;
+    }
+    await disk.syncFolder(posix.dirname(path));
+  }
+
+  #entry(name: string): Inode | "folder" {
+    const entry = this.#names.get(name);
+    if (entry === undefined) throw this.#missing(name);
+    return entry;
+  }
+
+  /** The code depends on the nearest name above that exists. */
+  #missing(name: string): Error {
+    let above = name;
+    while (!this.#names.has(above)) above = posix.dirname(above);
+    return systemError(this.#names.get(above) === "folder" ? "ENOENT" : "ENOTDIR", `open '${name}'`);
+  }
+
   #file(path: string): Inode {
-    const entry = this.#names.get(posix.normalize(path));
-    if (entry === undefined) throw systemError("ENOENT", `open '${path}'`);
+    const entry = this.#entry(nameOf(path));
     if (entry === "folder") throw systemError("EISDIR", `open '${path}'`);
     return entry;
   }
 
-  #requireFolder(path: string): void {
-    if (this.#names.get(path) !== "folder") throw systemError("ENOENT", `folder '${path}'`);
+  #requireFolder(name: string): void {
+    if (this.#entry(name) !== "folder") throw systemError("ENOTDIR", `folder '${name}'`);
   }
 
   #usedBytes(): number {
@@ -208,14 +268,9 @@ export class VirtualDisk implements Disk {
   }
 }
 
-async function writeAtomically(disk: Disk, path: string, data: Uint8Array | string): Promise<void> {
-  const temporary = `${path}.tmp`;
-  const file = await disk.open(temporary, { create: true });
-  await file.truncate(0);
-  await file.write(0, typeof data === "string" ? new TextEncoder().encode(data) : data);
-  await file.sync();
-  await disk.rename(temporary, path);
-  await disk.syncFolder(posix.dirname(path));
+/** One spelling for each path. Relative ones start at the root. */
+function nameOf(path: string): string {
+  return posix.resolve("/", path);
 }
 
 /** `target` with every method guarded; `special` ones are guarded too, in place of the target's own. */

@@ -14,10 +14,15 @@ export interface NetworkFaults {
   readonly resets?: number;
 }
 
+interface Listening {
+  readonly node: string;
+  readonly accept: (stream: Duplex, peer: { address: string; port: number }) => void;
+}
+
 export class VirtualNetwork {
   readonly #clock: VirtualClock;
   readonly #random: Random;
-  readonly #listeners = new Map<string, { node: string; accept: (stream: Duplex, peer: { address: string; port: number }) => void }>();
+  readonly #listeners = new Map<string, Listening>();
   readonly #cuts = new Set<string>();
   readonly #streams = new Set<{ nodes: readonly [string, string]; ends: readonly [End, End] }>();
   /** Not kept by stream: the close of a stream that is gone at one end must still reach the other. */
@@ -61,6 +66,7 @@ export class VirtualNetwork {
       connect: async (options) => {
         options.signal?.throwIfAborted();
         await this.#pass(node);
+        options.signal?.throwIfAborted();
         const listener = this.#listeners.get(`${options.host}:${options.port}`);
         if (listener === undefined) throw systemError("ECONNREFUSED", `connect ${options.host}:${options.port}`);
         if (this.isCut(node, listener.node)) {
@@ -80,8 +86,22 @@ export class VirtualNetwork {
         const port = options.port === 0 ? this.#nextPort++ : options.port;
         const address = `${options.host}:${port}`;
         if (this.#listeners.has(address)) throw systemError("EADDRINUSE", `listen ${address}`);
-        this.#listeners.set(address, { node, accept });
-        const close = async () => void this.#listeners.delete(address);
+        const open = new Set<Duplex>();
+        const listening: Listening = {
+          node,
+          accept: (stream, peer) => {
+            if (open.size >= (options.connectionsMax ?? 10_000)) return void stream.destroy();
+            open.add(stream);
+            stream.once("close", () => open.delete(stream));
+            accept(stream, peer);
+          },
+        };
+        this.#listeners.set(address, listening);
+        const close = async () => {
+          // By now the address may belong to the node's next life.
+          if (this.#listeners.get(address) === listening) this.#listeners.delete(address);
+          for (const stream of open) stream.destroy();
+        };
         return { port, close, [Symbol.asyncDispose]: close };
       },
     };
