@@ -115,7 +115,13 @@ export const nodeDisk: Disk = {
       return diskFile(await open(path, "r+"));
     } catch (error) {
       if (options.create !== true || (error as NodeJS.ErrnoException).code !== "ENOENT") throw error;
+    }
+    try {
       return diskFile(await open(path, "wx+", mode));
+    } catch (error) {
+      if ((error as NodeJS.ErrnoException).code !== "EEXIST") throw error;
+      // Somebody else has created it meanwhile.
+      return diskFile(await open(path, "r+"));
     }
   },
   readFile: async (path, options = {}) => {

@@ -81,6 +81,12 @@ export function diskContract(open: () => Promise<DiskBench>): void {
     expect(await text(reader.read(0, 9))).toBe("older");
   });
 
+  check("several callers may create one file at once", async (disk, root) => {
+    const files = await Promise.all(Array.from({ length: 8 }, () => disk.open(`${root}/a`, { create: true })));
+    for (const [at, file] of files.entries()) await file.write(at, bytes("x")).finally(() => file.close());
+    expect(await text(disk.readFile(`${root}/a`))).toBe("xxxxxxxx");
+  });
+
   check("a closed file can only be closed again", async (disk, root) => {
     const file = await disk.open(`${root}/a`, { create: true });
     await file.close();
