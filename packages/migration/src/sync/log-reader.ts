@@ -66,7 +66,8 @@ const usualLimits: HoldLimits = { heldBytesMax: 4 * 1024 * 1024, preparedBytesMa
 
 const preparedBytesEach = 1024;
 /** Limit on decoding events before yielding to the event loop. */
-const turnBytesMax = 256 * 1024;
+const turnBytesMax = 64 * 1024;
+const largeTransactionBytesMin = 256 * 1024;
 
 interface Transaction {
   readonly gtid: string | null;
@@ -447,7 +448,7 @@ export class LogReader {
     if (isEmpty) return null;
     applier.advance({ end: at.end, gtid: transaction.gtid, rowsEvent: number, changes: transaction.changes }, false);
     // A large transaction is applied in parts anyway; small ones keep the process busy for less time at once.
-    return (transaction.heldBytes > turnBytesMax ? applier.isFull : applier.isOverfull) ? applier.dispatch() : null;
+    return (transaction.heldBytes > largeTransactionBytesMin ? applier.isFull : applier.isOverfull) ? applier.dispatch() : null;
   }
 
   #warnOfSavepoint({ schema, table }: TableState): void {
