@@ -83,7 +83,10 @@ export function diskContract(open: () => Promise<DiskBench>): void {
 
   check("several callers may create one file at once", async (disk, root) => {
     const files = await Promise.all(Array.from({ length: 8 }, () => disk.open(`${root}/a`, { create: true })));
-    for (const [at, file] of files.entries()) await file.write(at, bytes("x")).finally(() => file.close());
+    for (const [at, file] of files.entries()) {
+      await file.write(at, bytes("x"));
+      await file.close();
+    }
     expect(await text(disk.readFile(`${root}/a`))).toBe("xxxxxxxx");
   });
 
