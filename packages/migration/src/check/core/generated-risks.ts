@@ -55,13 +55,16 @@ export function versionRisks(
   const dividing = checks
     .filter(({ expression }) => from.flavor === "mysql" && expression.replaceAll(quotedText, "").includes("/"))
     .map(({ name }) => dmErrors.writesMayDiffer([quoteTable(source.schema, source.name), `check ${name} may accept other rows`]));
+  const defaults = columns
+    .filter(({ defaultSql = "" }) => from.flavor === "mariadb" && changedInMariadb.test(defaultSql.replaceAll(quotedText, "")))
+    .map(({ name }) => dmErrors.writesMayDiffer([quoteTable(source.schema, source.name), `the default of ${name} may give other values`]));
   return columns
     .filter((column) => {
       const { dependsOnVersion, comparesByDefault } = conversionsOf(column, columns);
       return from.flavor === "mysql" ? dependsOnVersion : comparesByDefault || changedInMariadb.test(column.generated?.expression ?? "");
     })
     .map(({ name }) => dmErrors.familyDependentColumn([`${quoteTable(source.schema, source.name)}.${quoteIdentifier(name)}`]))
-    .concat(dividing);
+    .concat(dividing, defaults);
 }
 
 /** MariaDB 11 omits generated columns from the FULL images of updates. */

@@ -208,3 +208,22 @@ test("a plain column in the target cannot follow a generated one of MariaDB 11",
   expect(codes("G INT", "11.8.6-MariaDB")).toEqual([26142]);
   expect([...codes("g INT", "10.11.19-MariaDB"), ...codes("g INT AS (n + n)", "11.8.6-MariaDB")]).toEqual([]);
 });
+
+test.each([
+  ["DATETIME DEFAULT ('2099-12-31 23:59:59.999')", [26135]],
+  ["TIME DEFAULT ('10:00:00.5')", [26135]],
+  ["DATE DEFAULT (now(6))", [26135]],
+  ["BIGINT DEFAULT (now(3))", [26135]],
+  ["DATETIME DEFAULT (from_unixtime(0))", [26135]],
+  ["DATETIME(3) DEFAULT ('2099-12-31 23:59:59.999')", []],
+  ["DATETIME(6) DEFAULT CURRENT_TIMESTAMP(6)", []],
+  ["VARCHAR(30) DEFAULT '10:00:00.5'", []],
+])("between families, the default of %s raises %j", (column, expected) => {
+  expect([codes(`v ${column}`), codes(`v ${column}`, false, true)]).toEqual([[], expected]);
+});
+
+test("series of MariaDB take other Unix times in a default", () => {
+  const table = parseCreateTable("CREATE TABLE t (d DATETIME DEFAULT from_unixtime(0))", { flavor: "mariadb", schema: "d" });
+  const server = (serverVersion: string) => ({ flavor: "mariadb", serverVersion, isTiDB: false }) as const;
+  expect(versionRisks(table, null, server("11.8.9"), server("10.11.19"))).toMatchObject([{ code: 26135 }]);
+});

@@ -1,15 +1,18 @@
 /** Parts of a definition that arrive as they are, but may treat the application's own writes differently after it switches over. */
 import type { CodedError } from "@skein/base";
-import { type ColumnDefinition, findColumn, quoteTable, type TableDefinition, typeFacts } from "@skein/mysql";
+import { type ColumnDefinition, findColumn, isTextOrBytesType, quoteTable, type TableDefinition, typeFacts } from "@skein/mysql";
 import { dmErrors } from "../../errors.ts";
 import { jsonCheckedColumn } from "../../target/core/shown-table.ts";
-import { computed, dependsOnServer, losesPadding, mentions } from "./dependencies.ts";
+import { computed, dependsOnServer, losesPadding, mentions, quotedText } from "./dependencies.ts";
 
 const plainDefault = /^\(?(?:NULL|[-+.\de]+|0x\w*|(?:_\w+ ?|[bx])?'(?:[^'\\]|''|\\.)*')\)?$|^current_timestamp(?:\(\d?\))?$/is;
+/** MariaDB 11 takes other Unix times than the other servers. */
+const hasOwnRange = /\bfrom_unixtime\(/i;
 
 /** For a target of another family, or TiDB. Before it has the table, `target` is the source's. */
 export function writeRisks(source: TableDefinition, target: TableDefinition): CodedError[] {
-  const differs = (expression: string, type?: ColumnDefinition["type"]) => dependsOnServer(computed(expression, type), source);
+  const differs = (expression: string, type?: ColumnDefinition["type"]) =>
+    dependsOnServer(computed(expression, type), source) || hasOwnRange.test(expression.replaceAll(quotedText, ""));
   const isOtherCheck = (check?: string) => check !== undefined && jsonCheckedColumn(check) === undefined && differs(check);
   // The families fill in the computed values of a row in different orders.
   const filled = source.columns.filter(
@@ -21,7 +24,9 @@ export function writeRisks(source: TableDefinition, target: TableDefinition): Co
     if (there === undefined) return [];
     // MariaDB gives the current time the column's precision.
     const isOtherNow = defaultSql === "(now())" && (type.decimals ?? 0) > 0;
-    const isOtherDefault = !plainDefault.test(defaultSql) && (isOtherNow || readsComputed(defaultSql) || differs(defaultSql, type));
+    const isOtherDefault =
+      hasSpareFraction(defaultSql, type) ||
+      (!plainDefault.test(defaultSql) && (isOtherNow || readsComputed(defaultSql) || differs(defaultSql, type)));
     return [
       ...(typeFacts[type.name].textForm === undefined ? [] : [`${name} is text, not ${type.name.toUpperCase()}`]),
       ...(typeFacts[type.name].family === "geometry" && type.srid !== 0
@@ -37,4 +42,10 @@ export function writeRisks(source: TableDefinition, target: TableDefinition): Co
     if ((kind === "primary" || kind === "unique") && keyParts.some(({ column }) => losesPadding(column ?? "", source, target)))
       parts.push(`key ${name} no longer ignores trailing spaces`);
   return parts.length === 0 ? [] : [dmErrors.writesMayDiffer([quoteTable(source.schema, source.name), parts.join("; ")])];
+}
+
+/** MySQL rounds the fractional seconds that the column does not hold, and MariaDB truncates them. */
+function hasSpareFraction(defaultSql: string, { name, decimals = 0 }: ColumnDefinition["type"]): boolean {
+  const [, precision, fraction = ""] = /(?:now|time|timestamp)\((\d)\)|:\d\d\.(\d*[1-9])/i.exec(defaultSql) ?? [];
+  return !isTextOrBytesType(name) && typeFacts[name].family !== "members" && Number(precision ?? fraction.length) > decimals;
 }
