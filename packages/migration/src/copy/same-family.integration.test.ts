@@ -236,3 +236,14 @@ describe("MySQL to MySQL", () => {
     expect(await target.sql(values)).toEqual(await source.sql(values));
   });
 });
+
+test("MySQL's JSON and spatial columns keep their default, or their lack of one", async () => {
+  await using source = await startMysql(world);
+  await using target = await startMysql(world);
+  await source.sql(`CREATE DATABASE d; CREATE TABLE d.t (id INT PRIMARY KEY, j JSON, g POLYGON, k JSON, h GEOMETRY SRID 4326, x TEXT);
+    ALTER TABLE d.t ALTER j DROP DEFAULT, ALTER g DROP DEFAULT`);
+  await copy(subtask(source, target));
+  expect(await shown(target, "d.t")).toBe(await shown(source, "d.t"));
+  await target.sql("INSERT INTO d.t (id, j, g) VALUES (1, NULL, NULL)");
+  await expect(target.sql("INSERT INTO d.t (id, g) VALUES (2, NULL)")).rejects.toThrow("default value");
+});

@@ -4,7 +4,7 @@
  */
 import {
   type ColumnDefinition,
-  isKeptAsBlob,
+  isLargeType,
   outlineStatement,
   quoteIdentifier,
   schemaOfName,
@@ -102,8 +102,8 @@ function linesOf(text: string): string[] {
 
 /** Both families print `DEFAULT NULL`, but MySQL not for types that seldom have a default. */
 function hasNoDefault(item: string, { nullable, type }: ColumnDefinition): boolean {
-  const { name } = type;
-  const isExempt = name === "timestamp" || typeFacts[name].packed !== undefined || (isKeptAsBlob(name) && !name.endsWith("point"));
+  const { family, textForm } = typeFacts[type.name];
+  const isExempt = type.name === "timestamp" || family === "vector" || textForm !== undefined || isLargeType(type.name);
   if (!nullable || isExempt) return false;
   return !/ (?:DEFAULT|GENERATED|AS|AUTO_INCREMENT)\b/.test(item.replaceAll(/'(?:[^'\\]|\\.|'')*'/g, ""));
 }
