@@ -16,6 +16,7 @@ test("a dead target is the blocker until it is back, even before a table's first
   const blocker = { what: expect.stringContaining("the target cannot be reached"), nextStep: expect.stringContaining("keeps retrying") };
   await expect.poll(() => running.unit.status(), { timeout: 30_000 }).toMatchObject({ sync: { blocker } });
   await target.restart();
-  await expect.poll(() => running.unit.status(), { timeout: 30_000 }).toMatchObject({ sync: { blocker: null, synced: true } });
+  await synced(running, config);
+  await expect.poll(() => running.unit.status(), { timeout: 30_000 }).toMatchObject({ sync: { blocker: null } });
   expect(await target.sql("SELECT id FROM d.t")).toEqual([{ id: "1" }]);
 });
