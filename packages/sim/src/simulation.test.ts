@@ -117,6 +117,38 @@ describe("virtual disk", () => {
     expect([...seen].sort()).toEqual(["new", "old"]);
   });
 
+  /** Writes "new" over "old" with a sync that fails, and syncs again. Returns what is read before and after a crash. */
+  async function afterFailedSync(seed: number, writtenAgain: string): Promise<string> {
+    const sim = new Simulation({ seed });
+    const read = async () => text((await sim.world("a").disk.readFile("/f")).subarray(0, 3));
+    await sim.world("a").disk.writeFileAtomic("/f", "old");
+    const file = await sim.world("a").disk.open("/f");
+    await file.write(0, bytes("new"));
+    sim.node("a").disk.faults = { syncFails: 1 };
+    await expect(file.sync()).rejects.toMatchObject({ code: "EIO" });
+    sim.node("a").disk.faults = {};
+    await file.write(0, bytes(writtenAgain));
+    await file.write(4096, bytes("another page"));
+    await file.sync();
+    const cached = await read();
+    sim.crash("a");
+    expect(text((await sim.world("a").disk.readFile("/f")).subarray(4096))).toBe("another page");
+    return `${cached}, then ${await read()}`;
+  }
+
+  test.each([
+    [
+      "a later sync does not save what a failed one dropped, though reads may still see it",
+      "",
+      ["new, then new", "new, then old", "old, then old"],
+    ],
+    ["what a failed sync dropped is saved by writing it again", "new", ["new, then new"]],
+  ])("%s", async (_name, writtenAgain, expected) => {
+    const outcomes = new Set<string>();
+    for (let seed = 1; seed <= 30; seed++) outcomes.add(await afterFailedSync(seed, writtenAgain));
+    expect([...outcomes].sort()).toEqual(expected);
+  });
+
   test("a full disk and a failing sync raise errors", async () => {
     const sim = new Simulation({ seed: 3 });
     const { disk } = sim.world("a");

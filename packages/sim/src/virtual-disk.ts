@@ -7,7 +7,8 @@ import { copyBytes, type Disk, type DiskFile, type Random } from "@skein/base";
  *   write ──▶ page cache (`content`) ──sync──▶ platter (`durable`)
  *   names: create, rename, remove are a list of changes that a folder's sync makes durable; a crash keeps a prefix of it
  *
- * A failed sync may drop the pages it could not write, as real kernels do: later syncs then succeed without them.
+ * A failed sync may drop the pages it could not write, as Linux does: later syncs succeed without them, unless they are written
+ * again. Reads may go on seeing such a page until the crash, so reading a file back does not prove that it is durable.
  */
 export interface DiskFaults {
   /** Chance that one sync fails with EIO. */
@@ -19,11 +20,14 @@ export interface DiskFaults {
 }
 
 const sectorBytes = 512;
+const pageBytes = 4096;
 
 interface Inode {
   content: Uint8Array;
   durable: Uint8Array;
   unsynced: { readonly offset: number; readonly data: Uint8Array }[];
+  /** The offsets of the pages that count as clean although a failed sync did not write them. */
+  readonly dropped: Set<number>;
   modifiedMs: number;
 }
 
@@ -58,6 +62,7 @@ export class VirtualDisk implements Disk {
         inode.durable = overwrite(inode.durable, offset, data.subarray(0, length));
       }
       inode.unsynced = [];
+      inode.dropped.clear();
       inode.content = copyBytes(inode.durable);
     }
     this.#names = new Map(this.#durableNames);
@@ -76,7 +81,7 @@ export class VirtualDisk implements Disk {
   corrupt(path: string, offset: number): void {
     const inode = this.#file(path);
     inode.content[offset] = (inode.content[offset] ?? 0) ^ (1 << this.#random.below(8));
-    inode.durable = copyBytes(inode.content);
+    writeBack(inode);
   }
 
   async open(path: string, options: { create?: boolean; readOnly?: boolean; direct?: boolean } = {}): Promise<DiskFile> {
@@ -84,7 +89,13 @@ export class VirtualDisk implements Disk {
     if (!this.#names.has(name)) {
       if (options.create !== true || options.readOnly === true || options.direct === true) throw this.#missing(name);
       this.#requireFolder(posix.dirname(name));
-      const inode: Inode = { content: new Uint8Array(0), durable: new Uint8Array(0), unsynced: [], modifiedMs: this.#nowMs() };
+      const inode: Inode = {
+        content: new Uint8Array(0),
+        durable: new Uint8Array(0),
+        unsynced: [],
+        dropped: new Set(),
+        modifiedMs: this.#nowMs(),
+      };
       this.#change(posix.dirname(name), (names) => names.set(name, inode));
     }
     const inode = this.#file(name);
@@ -109,17 +120,17 @@ export class VirtualDisk implements Disk {
         if (this.#usedBytes() + growth > (this.faults.capacityBytes ?? Number.POSITIVE_INFINITY))
           throw systemError("ENOSPC", `write '${path}'`);
         inode.unsynced.push({ offset, data: copyBytes(data) });
+        for (const page of pagesOf(offset, data)) inode.dropped.delete(page);
         inode.content = overwrite(inode.content, offset, data);
         inode.modifiedMs = this.#nowMs();
       },
       sync: async () => {
         requireOpen();
-        if (this.#random.chance(this.faults.syncFails ?? 0)) {
-          inode.unsynced = inode.unsynced.filter(() => this.#random.chance(0.5));
-          throw systemError("EIO", `fsync '${path}'`);
-        }
-        inode.durable = copyBytes(inode.content);
+        const fails = this.#random.chance(this.faults.syncFails ?? 0);
+        if (fails) this.#dropPages(inode);
+        writeBack(inode);
         inode.unsynced = [];
+        if (fails) throw systemError("EIO", `fsync '${path}'`);
       },
       truncate: async (length) => {
         requireOpen();
@@ -218,6 +229,15 @@ export class VirtualDisk implements Disk {
     return { totalBytes, availableBytes: Math.max(0, totalBytes - this.#usedBytes()) };
   }
 
+  /** Each changed page reaches the platter after all, or stays only in the cache, or is evicted from there too. */
+  #dropPages(inode: Inode): void {
+    for (const page of new Set(inode.unsynced.flatMap(({ offset, data }) => pagesOf(offset, data)))) {
+      const fate = this.#random.pick(["written", "cached", "evicted"]);
+      if (fate === "cached") inode.dropped.add(page);
+      if (fate === "evicted") copyPage(inode.durable, inode.content, page);
+    }
+  }
+
   #change(folder: string, apply: NameChange["apply"]): void {
     apply(this.#names);
     this.#changes.push({ folder, apply });
@@ -282,6 +302,24 @@ function whileAlive<T extends object>(target: T, isDead: () => boolean, special:
       return (...args: unknown[]) => (isDead() ? new Promise(() => {}) : (member.apply(target, args) as unknown));
     },
   });
+}
+
+function writeBack(inode: Inode): void {
+  const durable = copyBytes(inode.content);
+  for (const page of inode.dropped) copyPage(inode.durable, durable, page);
+  inode.durable = durable;
+}
+
+/** The offsets of the pages that a write touches. */
+function pagesOf(offset: number, data: Uint8Array): number[] {
+  const first = offset - (offset % pageBytes);
+  return Array.from({ length: Math.ceil((offset + data.length - first) / pageBytes) }, (_, index) => first + index * pageBytes);
+}
+
+/** What lies beyond the end of `from` counts as zeros. */
+function copyPage(from: Uint8Array, to: Uint8Array, page: number): void {
+  const target = to.subarray(page, page + pageBytes);
+  target.fill(0).set(from.subarray(page, page + target.length));
 }
 
 function overwrite(content: Uint8Array, offset: number, data: Uint8Array): Uint8Array {
