@@ -194,3 +194,40 @@ describe("damage", () => {
     await expect(write(2)).rejects.toMatchObject({ code: 72102 });
   });
 });
+
+describe("a process that restarts without its machine reads frames that only the system's cache has", () => {
+  const large = { ...options, segmentBytes: 32_768 };
+  const open = async (sim: Simulation) => {
+    const store = await sim.complete(openRaftLog(sim.world("store"), large));
+    await sim.complete(store.ready());
+    return store;
+  };
+  const lastIndexOf = (store: RaftLogStore) => store.log(1)?.lastIndex ?? 0;
+  const appendOne = (sim: Simulation, store: RaftLogStore, sizeBytes: number) => {
+    const batch = new LogBatch();
+    store.entries(batch, store.ensure(1, { index: 0, term: 0 }), [entry(lastIndexOf(store) + 1, 1, "x".repeat(sizeBytes))]);
+    return sim.complete(store.append(batch));
+  };
+
+  test.each(seeds({ fixed: 40, fresh: 10 }))("what it finds after a failed sync survives a power failure, seed %i", async (seed) => {
+    const sim = new Simulation({ seed });
+    const random = seededRandom(seed, "raftlog");
+    let store = await open(sim);
+    for (let round = 0; round < 8; round++) {
+      await appendOne(sim, store, random.between(1, 9000));
+      const acknowledged = lastIndexOf(store);
+      await sim.pass(1); // lets the spare segment be finished, so that the failure hits a frame or a seal
+      sim.node("store").disk.faults = { syncFails: 1 };
+      await expect(appendOne(sim, store, random.between(1, 9000))).rejects.toMatchObject({ code: 72102 });
+      await sim.complete(store[Symbol.asyncDispose]());
+      sim.node("store").disk.faults = {};
+      store = await open(sim);
+      expect(lastIndexOf(store)).toBeGreaterThanOrEqual(acknowledged);
+      for (let more = random.below(3); more > 0; more--) await appendOne(sim, store, random.between(1, 9000));
+      const found = lastIndexOf(store);
+      sim.crash("store");
+      store = await open(sim);
+      expect(lastIndexOf(store)).toBe(found);
+    }
+  });
+});

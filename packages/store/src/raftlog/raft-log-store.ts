@@ -8,7 +8,7 @@
  * synced. A log that is damaged in the middle is refused, or salvaged: then the log reports which regions may have lost something.
  */
 import type { Clock, DiskFile, World } from "@skein/base";
-import { assert } from "@skein/base";
+import { assert, copyBytes } from "@skein/base";
 import type { Entry, HardState } from "@skein/raft";
 import { raftstoreErrors } from "../raftstore/errors.ts";
 import { Decoder, Encoder } from "./core/encoder.ts";
@@ -80,6 +80,8 @@ export class RaftLogStore implements AsyncDisposable {
   /** Where the last segment ends; -1 when it is sealed. */
   #end = 0;
   #isTorn = false;
+  /** From opening until `ready`: the only frame whose sync may not have succeeded. */
+  #lastFrame: { readonly offset: number; readonly bytes: Uint8Array } | null = null;
   #spare: Promise<Segment> | null = null;
   #failure: Error | null = null;
   #isWriting = false;
@@ -395,7 +397,9 @@ export class RaftLogStore implements AsyncDisposable {
       const before = this.#segments.at(-1);
       if (before !== undefined && number !== before.number + 1) this.#damaged({ file: this.#path(before.number + 1), offset: 0 }, null);
       this.#segments.push({ number, path, file, sizeBytes: await file.size() });
-      this.#replay(await this.#content(number), number, path, i === numbers.length - 1);
+      const content = await this.#content(number);
+      const { from, to } = this.#replay(content, number, path, i === numbers.length - 1);
+      this.#lastFrame = { offset: from, bytes: copyBytes(content, from, to) };
     }
   }
 
@@ -405,14 +409,17 @@ export class RaftLogStore implements AsyncDisposable {
     return Buffer.from(content.buffer, content.byteOffset, content.byteLength);
   }
 
-  #replay(content: Buffer, number: number, path: string, isLast: boolean): void {
+  /** Returns where the last intact frame lies. */
+  #replay(content: Buffer, number: number, path: string, isLast: boolean): { readonly from: number; readonly to: number } {
     let at = 0;
+    let last = { from: 0, to: 0 };
     for (;;) {
       const read = readFrame(content, at, number);
       if (read.kind === "frame") {
+        last = { from: at, to: read.end };
         if (content[read.recordsFrom] === record.seal) {
           this.#end = -1;
-          return;
+          return last;
         }
         const replayed = { logs: this.#logs, cache: this.#cache, suspects: this.suspects };
         replayRecords(new Decoder(content, read.recordsFrom, read.end), number, replayed);
@@ -424,12 +431,12 @@ export class RaftLogStore implements AsyncDisposable {
         // The torn end of the last write was never acknowledged, and is never read again.
         this.#end = at;
         this.#isTorn = !isZero(content, at);
-        return;
+        return last;
       }
       this.#damaged({ file: path, offset: at }, read.kind === "damagedRecords" ? read.regions : null);
       if (next === -1) {
         this.#end = -1;
-        return;
+        return last;
       }
       at = next;
     }
@@ -437,11 +444,18 @@ export class RaftLogStore implements AsyncDisposable {
 
   /**
    * Makes durable what opening decided: a torn end is closed by a seal, and new frames go to a new segment, so that nothing of it
-   * can be taken for one of them. Call it once before `append`.
+   * can be taken for one of them. Call it once before `append`, and before anyone is told what the log holds.
    */
   async ready(): Promise<void> {
     const segment = this.#segments.at(-1);
-    if (!this.#isTorn || segment === undefined) return;
+    const frame = this.#lastFrame;
+    if (segment === undefined || frame === null) return;
+    this.#lastFrame = null;
+    // If only the process has restarted, the frame may have come from the system's cache. A sync alone would not do: after one that
+    // failed, Linux keeps the pages but no longer writes them.
+    await segment.file.write(frame.offset, frame.bytes);
+    await segment.file.sync();
+    if (!this.#isTorn) return;
     this.#isTorn = false;
     await this.#seal(segment);
     this.#end = -1;
