@@ -13,7 +13,10 @@ interface Uses {
 }
 
 export class Sleep {
-  /** The tick of each store's last message. */
+  /**
+   * The tick of each store's last message. `StoreLeases` cannot tell this: it knows only stores that announce a lease, and forgets
+   * one when its lease runs out, long before its peers count as down.
+   */
   readonly #storeHeardAt = new Map<number, number>();
   readonly #uses: Uses;
 
