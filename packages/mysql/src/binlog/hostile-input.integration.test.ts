@@ -3,9 +3,9 @@ import { Duplex, Transform } from "node:stream";
 import { crc32 } from "node:zlib";
 import { isCodedError, seededRandom, type World } from "@skein/base";
 import type { DatabaseServer } from "@skein/servers";
+import { VirtualDisk } from "@skein/sim";
 import { describe, expect, test } from "vitest";
 import { createRowDecoder, currentPosition, openBinlogStream, openConnection, readBinlogFile } from "../index.ts";
-import { worldWithFile } from "../testing/memory-disk.ts";
 import { adminLogin, canCompress, families, versionOf, world } from "../testing/servers.ts";
 import { casesFor } from "../testing/type-cases.ts";
 
@@ -38,8 +38,10 @@ async function realLog(server: DatabaseServer, family: "mysql" | "mariadb"): Pro
 
 /** Decodes all of it; returns how many rows, or throws what the reader throws. */
 async function decodeWhole(bytes: Buffer): Promise<number> {
+  const disk = new VirtualDisk(seededRandom(1), () => 0);
+  await disk.writeFileAtomic("/mysql-bin.000001", bytes);
   let rows = 0;
-  for await (const batch of readBinlogFile(worldWithFile(world, bytes), "/log/mysql-bin.000001", { eventBytesMax: 64 * 1024 * 1024 })) {
+  for await (const batch of readBinlogFile({ ...world, disk }, "/mysql-bin.000001", { eventBytesMax: 64 * 1024 * 1024 })) {
     for (const event of batch) if (event.kind === "rows") rows += createRowDecoder(event.table, null).decode(event).length;
   }
   return rows;
