@@ -7,6 +7,7 @@ export interface BlockFile {
   readonly copyCount: number;
   read(offset: number, length: number, copy?: number): Promise<Uint8Array>;
   write(offset: number, data: Uint8Array): Promise<void>;
+  /** Makes durable what this node has written or read, whoever wrote it. */
   sync(): Promise<void>;
 }
 

@@ -1,7 +1,8 @@
-import type { Clock, Random } from "@skein/base";
+import { assert, type Clock, type Random } from "@skein/base";
 import { asmErrors } from "../../asm/errors.ts";
 import { errors } from "../../errors.ts";
 import type { DataFile, LogFile } from "../../pages/files.ts";
+import { blockBytes } from "../../pages/seal.ts";
 
 const sectorBytes = 512;
 
@@ -64,9 +65,12 @@ export class MemoryFile {
       read: async (offset, length, copy) => {
         if (mirror && copy === 1) return mirror.read(offset, length);
         await pause(clock, false);
+        this.#requireWithin(offset + length);
         return Buffer.from(this.bytes.subarray(offset, offset + length));
       },
       write: async (offset, data) => {
+        assert(offset % blockBytes === 0 && data.length % blockBytes === 0, "files are written in whole blocks");
+        this.#requireWithin(offset + data.length);
         await mirror?.write(offset, data);
         await pause(clock, false);
         try {
@@ -82,7 +86,7 @@ export class MemoryFile {
         this.#flush([...this.#unsynced]);
       },
       grow: async (sizeBytes) => {
-        await mirror?.grow(sizeBytes);
+        if (sizeBytes <= this.sizeBytesMax) await mirror?.grow(sizeBytes);
         await pause(clock, false);
         if (sizeBytes <= this.bytes.length) return;
         if (sizeBytes > this.sizeBytesMax) throw asmErrors.noSpace("DMDATA", 1);
@@ -107,6 +111,10 @@ export class MemoryFile {
 
   wipe(offset: number, length: number): void {
     for (const bytes of [this.bytes, this.durable]) bytes.fill(0, offset, offset + length);
+  }
+
+  #requireWithin(end: number): void {
+    if (end > this.bytes.length) throw asmErrors.pastEnd(this.path);
   }
 
   #flush(offsets: readonly number[]): void {

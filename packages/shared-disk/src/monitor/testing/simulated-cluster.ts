@@ -260,9 +260,9 @@ export class SimulatedCluster {
     await this.write(host, path, change(await this.read(host, path)));
   }
 
-  /** The World of a client on a host of its own. */
-  clientWorld(): World {
-    return this.#spawn("client", allSeqnos.length, () => new Promise(() => {}), {}).world();
+  /** The World of a client, by default on a host of its own. */
+  clientWorld(host = allSeqnos.length): World {
+    return this.#worldOf(this.#spawn("client", host, () => new Promise(() => {}), {}));
   }
 
   /** Runs a tool on the first host, and returns what it prints. */

@@ -38,9 +38,9 @@ export class SimulatedStorage {
     const overrides: Partial<Disk> = {
       open: async (path, options) => {
         if (!path.startsWith(folder)) return local.open(path, options);
-        if (options?.create) this.disks.set(path, new Map());
+        if (options?.create && !this.disks.has(path)) this.disks.set(path, new Map());
         this.#blocksOf(path);
-        return this.#open(world, path, survivesWrite);
+        return this.#open(world, path, survivesWrite, options?.readOnly === true);
       },
       list: async (path) =>
         path === folder ? [...this.disks.keys()].filter((each) => !isHidden(each)).map((each) => posix.basename(each)) : local.list(path),
@@ -56,8 +56,14 @@ export class SimulatedStorage {
     return new Proxy(local, { get: (_, name: keyof Disk) => overrides[name] ?? local[name].bind(local) });
   }
 
-  #open({ clock, random }: World, path: string, survivesWrite: Attachment["survivesWrite"]): DiskFile {
-    const nothing = async () => {};
+  #open({ clock, random }: World, path: string, survivesWrite: Attachment["survivesWrite"], isReadOnly: boolean): DiskFile {
+    let isClosed = false;
+    const close = async () => {
+      isClosed = true;
+    };
+    const refuseIf = (isRefused: boolean) => {
+      if (isRefused) throw Object.assign(new Error(`bad file descriptor: ${path}`), { code: "EBADF" });
+    };
     const travel = () => {
       const waiting = this.hung.get(path);
       if (waiting === undefined) return clock.sleep(random.float());
@@ -66,10 +72,12 @@ export class SimulatedStorage {
     };
     return {
       read: async (offset, length) => {
+        refuseIf(isClosed);
         await travel();
-        return this.#read(path, offset, length);
+        return this.#read(path, offset, Math.max(0, Math.min(length, bytesOf(path) - offset)));
       },
       write: async (offset, data) => {
+        refuseIf(isClosed || isReadOnly);
         await travel();
         const isWhole = survivesWrite(path);
         this.#write(path, offset, isWhole ? data : data.subarray(0, sectorBytes * random.below(Math.ceil(data.length / sectorBytes))));
@@ -77,12 +85,13 @@ export class SimulatedStorage {
       },
       size: async () => bytesOf(path),
       sync: async () => {
+        refuseIf(isClosed);
         this.#blocksOf(path);
         this.#unsynced.delete(path);
       },
-      truncate: nothing,
-      close: nothing,
-      [Symbol.asyncDispose]: nothing,
+      truncate: async () => {},
+      close,
+      [Symbol.asyncDispose]: close,
     };
   }
 
