@@ -7,7 +7,7 @@ import { describe, expect, test } from "vitest";
 import { operationErrors } from "../errors/operation-errors.ts";
 import type { Plan } from "../plan/plan.ts";
 import { serving } from "../testing/model-cluster.ts";
-import { type Scenario, scenarios } from "../testing/scenarios.ts";
+import { type Difference, type Scenario, scenarios } from "../testing/scenarios.ts";
 import { type Mishap, SimulatedCommand } from "../testing/simulated-command.ts";
 
 const stepsOf = (plan: Plan) => plan.flatMap(({ jobs, guard }) => [...(guard ? [guard] : []), ...jobs.flatMap(({ steps }) => steps)]);
@@ -89,6 +89,21 @@ describe.each(covered.filter((each) => each.journal === "whole" && reversibleCou
     }
   });
 });
+
+test.each(named(/cluster scale-out/))(
+  "$name from fewer stores than replicas cannot be rolled back once they joined, but completed",
+  async (scenario) => {
+    const withoutThird =
+      (side: Difference | undefined): Difference =>
+      (one) =>
+        one.host === "e.invalid" ? { isMember: false } : (side?.(one) ?? {});
+    const command = new SimulatedCommand({ ...scenario, before: withoutThird(scenario.before), after: withoutThird(scenario.after) }, 1);
+    await command.run("forward", (count) => count === reversibleCountOf(scenario) && "power-loss");
+    expect(await command.run("back")).toBe(operationErrors.memberCallFailed.code);
+    expect(await command.run("forward")).toBe("ok");
+    await expectSettled(command, "after");
+  },
+);
 
 test.each(named(/upgrade|restart|tls/))("Ctrl-C at any step of $name leaves every instance running", async (scenario) => {
   for await (const { command, outcome } of hitEachStep(scenario, "ctrl-c")) {

@@ -24,7 +24,11 @@ export const absent: ServerState = { ...serving, programs: "", config: "", unit:
 interface Server extends Instance {
   state: ServerState;
   readyFromMs: number;
+  /** Its record as a tombstone has been deleted. */
+  isForgotten?: boolean;
 }
+
+const replicasMax = 3;
 
 /** The first match applies. A text is the reason why the step fails. */
 const effects: readonly [RegExp, (state: ServerState) => Partial<ServerState> | string][] = [
@@ -82,9 +86,13 @@ export class ModelCluster implements MemberHttp {
     const asked = this.up().find((server) => addresses.includes(apiAddressOf(server)));
     const needsLeader = request.path.includes("/api") && request.method !== "PUT";
     if (asked === undefined || (needsLeader && this.#elect() === undefined)) throw hostErrors.memberUnreachable([addresses.join()]);
-    if (request.path === "/metrics") return decode(`tikv_raftstore_region_count{type="leader"} ${asked.state.isEvicted ? 0 : 1}`);
-    if (request.method !== undefined) this.#change(asked, request);
-    return decode(JSON.stringify(this.#status()));
+    try {
+      if (request.path === "/metrics") return decode(`tikv_raftstore_region_count{type="leader"} ${asked.state.isEvicted ? 0 : 1}`);
+      if (request.method !== undefined) this.#change(asked, request);
+      return decode(JSON.stringify(this.#status()));
+    } catch (error) {
+      throw hostErrors.memberRefused([apiAddressOf(asked), `${request.method ?? "GET"} ${request.path}`], error);
+    }
   }
 
   #affectServers(host: string, about: string): void {
@@ -131,18 +139,28 @@ export class ModelCluster implements MemberHttp {
     if (method === "PUT") asked.state.isEvicted = path.endsWith("/EvictLeaderOp");
     else if (path.endsWith("/resign")) this.#elect(this.#leader);
     else if (named && path.includes("/schedulers")) named.state.isEvicted = method === "POST";
-    else if (named) named.state.isMember = false;
+    else if (path.endsWith("/remove-tombstone")) for (const server of this.servers) server.isForgotten = !server.state.isMember;
+    else if (named?.state.isMember) this.#remove(named);
+  }
+
+  #remove(server: Server): void {
+    if (server.role === "dm-worker" && this.up().includes(server)) throw new Error(`${server.id} is still online`);
+    const others = this.servers.filter((other) => other !== server && isStore(other) && other.state.isMember);
+    if (isStore(server) && others.length < replicasMax) throw new Error(`too few stores would remain without ${server.id}`);
+    server.state.isMember = false;
   }
 
   /** Has the fields of every response that the operator reads. */
   #status(): object {
     const name = this.#elect()?.name;
-    const workers = this.up().map((server) => ({ name: server.name, stage: "free" }));
+    const workers = this.servers
+      .filter(({ role, state }) => role === "dm-worker" && state.isMember)
+      .map((server) => ({ name: server.name, stage: this.up().includes(server) ? "free" : "offline" }));
     const stores = this.servers.flatMap((server, id) =>
-      isStore(server)
+      isStore(server) && !server.isForgotten
         ? { store: { id, address: server.id, state_name: server.state.isMember ? "Up" : "Tombstone" }, status: { region_count: 1 } }
         : [],
     );
-    return { result: true, members: [{ leader: { name } }, { worker: { workers } }], name, stores, count: 0, "max-replicas": 3 };
+    return { result: true, members: [{ leader: { name } }, { worker: { workers } }], name, stores, count: 0, "max-replicas": replicasMax };
   }
 }

@@ -33,7 +33,8 @@ type Commands = Record<string, Omit<Scenario, "name" | "meta">>;
 
 const at = (...names: string[]) => on(...names).map((server) => ({ ...server, ignore_exporter: true }));
 const dm = metaOf({ master_servers: at("a", "b", "c"), worker_servers: at("a", "c"), monitoring_servers: at("a") });
-const store = metaOf({ pd_servers: at("a", "b", "c"), tikv_servers: at("a", "b", "c", "d"), monitoring_servers: at("a") });
+/** Three stores remain without `c` and `d`: the placement driver keeps one for each replica. */
+const store = metaOf({ pd_servers: at("a", "b", "c"), tikv_servers: at("a", "b", "c", "d", "e"), monitoring_servers: at("a") });
 
 const stopped = { isRunning: false };
 const renewed = { programs: "new", config: "new" };

@@ -48,7 +48,7 @@ export interface PdOptions {
   readonly onBroken: (error: unknown) => void;
 }
 
-const checkStoresMs = 10_000;
+export const checkStoresMs = 10_000;
 const recoveringKey = "cluster/markers/snapshot-recovering";
 
 export class Pd implements PdServices {
