@@ -21,6 +21,7 @@ export class Segment {
   readonly damaged = new Set<string>();
   readonly #world: World;
   #end: Position;
+  #durable: Position;
   #changed = Promise.withResolvers<void>();
 
   constructor(world: World, folder: string, name: string, end: Position) {
@@ -28,6 +29,7 @@ export class Segment {
     this.name = name;
     this.path = join(folder, name);
     this.#end = end;
+    this.#durable = end;
   }
 
   static async load(world: World, folder: string, name: string, flavor: "mysql" | "mariadb"): Promise<Segment> {
@@ -69,7 +71,7 @@ export class Segment {
   async append(pieces: AsyncIterable<BinlogPiece>, onWritten: (sizeBytes: number) => void): Promise<void> {
     const { clock } = this.#world;
     let file = await this.#openAt(this.#end);
-    let offset = this.#end.offset;
+    let { file: name, offset } = this.#end;
     let saved = { end: this.#end, atMs: clock.monotonicMs() };
     try {
       for await (const { bytes, complete } of pieces) {
@@ -78,6 +80,7 @@ export class Segment {
           await this.#seal(file);
           const full = file;
           file = await this.#openAt({ ...complete, offset: firstOffset });
+          name = complete.file;
           offset = firstOffset;
           await full.close();
         }
@@ -87,20 +90,31 @@ export class Segment {
         onWritten(bytes.length);
         this.wakeReaders();
         if (!isNewFile && (saved.end === complete || clock.monotonicMs() - saved.atMs < savePauseMs)) continue;
-        await file.sync();
+        await this.#sync(file);
         await this.saveMeta();
         saved = { end: complete, atMs: clock.monotonicMs() };
       }
     } finally {
       await using last = file;
-      await this.#seal(last);
+      // A failure right after a rotation leaves the end in the previous file.
+      if (name === this.#end.file) await this.#seal(last);
       await this.saveMeta();
     }
   }
 
   async #seal(file: DiskFile): Promise<void> {
     await file.truncate(this.#end.offset);
-    await file.sync();
+    await this.#sync(file);
+  }
+
+  /** A failed sync may drop the written pages, and a second one would succeed without them. So they are pulled again. */
+  async #sync(file: DiskFile): Promise<void> {
+    try {
+      await file.sync();
+      this.#durable = this.#end;
+    } finally {
+      this.#end = this.#durable;
+    }
   }
 
   async #openAt({ file: name, offset }: Position): Promise<DiskFile> {
