@@ -122,6 +122,8 @@ test("rows from before a column is redefined are read by the type that it had", 
     ["c UUID", "'123e4567-e89b-42d3-a456-426614174000'", "CREATE TABLE u SELECT * FROM t; DROP TABLE t"],
     ["c FLOAT", "0.1", "ALTER TABLE t MODIFY c DOUBLE"],
     ["c ENUM('a','b','c')", "'c'", "UPDATE t SET c = 'a'; ALTER TABLE t MODIFY c ENUM('a','b')"],
+    ["c VARCHAR(9)", "'é'", "ALTER TABLE t MODIFY c ENUM('a','é')"],
+    ["c CHAR(9)", "'b'", "ALTER TABLE t MODIFY c SET('a','b')"],
     ["c INT, e INT", "2, 3", "ALTER TABLE t DROP c, ADD n INT"],
     [
       "c ENUM('a','b')",

@@ -45,9 +45,19 @@ export function firstStructure({
   if (!fitsLog(map, present.definition)) return there;
   const isOf = present.sinceSeconds < loggedSeconds && redefined.size === 0;
   if (isOf || there === null) return present.definition;
-  if (isAlike(present.definition, there))
-    return withPastTypes(isChanged ? withDoubtsOf(present.definition, there) : present.definition, there, redefined, map);
+  const typed = withPastTypes(isChanged ? withDoubtsOf(present.definition, there) : present.definition, there, redefined, map);
+  if (isAlike(withoutLaterMembers(present.definition, there, map), there)) return typed;
   return hasNames(map) ? there : null;
+}
+
+/** The members of an ENUM or SET raise no doubt about rows in which the column still has another type. */
+function withoutLaterMembers(present: TableDefinition, target: TableDefinition, map: TableMap): TableDefinition {
+  const columns = present.columns.map((column, at) => {
+    const [logged, past] = [map.columns[at], target.columns[at]];
+    if (logged === undefined || past === undefined || mayBeLoggedAs(column.type, logged)) return column;
+    return mayBeLoggedAs(past.type, logged) ? { ...column, type: past.type } : column;
+  });
+  return withColumns(present, columns);
 }
 
 /** A last BIGINT that was dropped since looks like the hidden hash of a unique key, but a server prints which keys have one. */
