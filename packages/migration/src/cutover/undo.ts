@@ -34,13 +34,15 @@ export async function undo(run: RunContext): Promise<void> {
       if (record.frozen.includes(sourceId)) {
         await setReadOnly(servers.at(at), sourceId, "OFF", signal);
         say(`Source ${sourceId} is writable again.`);
-        await warnOfOtherCutovers(run, sourceId, record.frozenAtMs);
       } else say(`read_only of source ${sourceId} stays as you set it.`);
       if (leader.state.stages.get(sourceId)?.get(name) !== "Stopped") return;
       await leader.apply({ kind: "setStage", task: name, sources: [sourceId], stage: "Running" });
       await questions.waitForStage(leader, name, sourceId, "Resume", signal);
     }),
   );
+  for (const [at, { sourceId }] of task.subtasks.entries())
+    if (record.frozen.includes(sourceId) && results[at]?.status === "fulfilled")
+      await warnOfOtherCutovers(run, sourceId, record.frozenAtMs);
   for (const result of results) if (result.status === "rejected") throw result.reason;
   await store.save(record.previous);
 }
