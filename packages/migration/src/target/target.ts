@@ -96,7 +96,7 @@ export interface Target extends AsyncDisposable {
   /** 0 until `takeOver`. */
   readonly epoch: number;
   /** The number of retried statements and the last error, for `query-status --why`. `isUnreachable` until the server answers again. */
-  readonly retries: { readonly count: number; readonly last: string; readonly isUnreachable?: boolean };
+  readonly retries: { readonly count: number; readonly last: string; readonly isUnreachable: boolean };
   /** `` `meta`.`task_suffix` ``, quoted. */
   metaTable(suffix: string): string;
   /** Fences off all previous owners of this source. Returns the new epoch. */

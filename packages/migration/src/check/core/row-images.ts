@@ -2,6 +2,7 @@
 import {
   type ColumnDefinition,
   findColumn,
+  isKeptAsBlob,
   isRowStart,
   quoteIdentifier,
   quoteTable,
@@ -9,7 +10,7 @@ import {
   type TableDefinition,
 } from "@skein/mysql";
 import type { SubtaskConfig } from "../../config/subtask-config.ts";
-import { isBlob, isLoggedInPart } from "../../copy/core/row-image.ts";
+import { isLoggedInPart } from "../../copy/core/row-image.ts";
 import { defaultSqlFor, defaultValue } from "../../sync/core/column-defaults.ts";
 import type { CheckProblem } from "./report.ts";
 import { fitOf } from "./row-filters.ts";
@@ -60,7 +61,7 @@ function tableFailures({ source, target }: TablePair, { rowImage, subtask, flavo
     failures.push(`${nameOf(source)} has a row start column, so its rows can only be written whole`);
   for (const column of source.columns) {
     const there = findColumn((target ?? source).columns, column.name);
-    if (there === undefined || there.generated !== undefined || (rowImage === "NOBLOB" && !isBlob(column))) continue;
+    if (there === undefined || there.generated !== undefined || (rowImage === "NOBLOB" && !isKeptAsBlob(column.type.name))) continue;
     const isConstant = column.defaultSql?.startsWith("'") === true && defaultValue(column) === undefined;
     // MySQL logs a generated column whenever it may have changed.
     if ((column.generated !== undefined && flavor === "mariadb") || (isConstant && defaultSqlFor(column, there) === null))
@@ -87,7 +88,7 @@ function tableWarnings({ source, target, extracted }: TablePair, rowImage: strin
 function loggedColumns(table: TableDefinition, rowImage: string): readonly ColumnDefinition[] {
   const key = uniqueKeys(table).find((names) => names.every((name) => findColumn(table.columns, name)?.nullable === false));
   if (key === undefined) return table.columns;
-  return table.columns.filter((column) => key.includes(column.name) || (rowImage === "NOBLOB" && !isBlob(column)));
+  return table.columns.filter((column) => key.includes(column.name) || (rowImage === "NOBLOB" && !isKeptAsBlob(column.type.name)));
 }
 
 /** The names of the rules that do not compile for a table with only these columns. */

@@ -209,7 +209,7 @@ export class MemoryTarget implements Target {
   readonly task = "task";
   readonly sourceId = "src-1";
   readonly metaSchema = "dm_meta";
-  readonly retries = { count: 0, last: "" };
+  readonly retries = { count: 0, last: "", isUnreachable: false };
   epoch = 0;
   fencedCount = 0;
   readonly #options: MemoryTargetOptions;
