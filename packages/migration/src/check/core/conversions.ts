@@ -88,6 +88,7 @@ const withoutArguments: readonly (readonly [RegExp, Kind])[] = [
 const keepsCollation =
   /^(?:concat(?:_ws)?|lower|upper|[lu]case|[lr]?trim|replace|reverse|left|right|mid|insert|[lr]pad|(?:substr|json_|regexp_)\w*|if|ifnull|nullif|coalesce)$/;
 const numericCalls = /^(?:abs|ceil|ceiling|floor|mod|round|sign|truncate)$/;
+const needsValidDate = /^(?:date_add|date_sub|datediff|to_days|dayofweek|dayofyear|weekday|week|dayname)$/;
 const otherDateCalls = /^(?:str_to_date|last_day|timestamp|timestampdiff|yearweek|weekofyear|to_seconds|convert_tz)$/;
 
 export function conversionsOf({ type, generated }: Computed, columns: readonly ColumnDefinition[]): Conversions {
@@ -162,9 +163,8 @@ class Walk {
     }
     const kinds = args.map((arg) => this.#kind(arg));
     const [first = "null", second = "null"] = kinds;
-    if (mixesTimes(name, kinds) || isChangedTextCall(name, args)) this.dependsOnVersion = true;
-    // The families number the weeks and days of a zero date differently.
-    if (name === "date_format" && args[1]?.kind === "literal" && /%[UuVvXxj]/.test(args[1].value)) this.#unknown();
+    if (mixesTimes(name, kinds) || isChangedTextCall(name, args) || extractsDayAndTime(name, args)) this.dependsOnVersion = true;
+    if (isUnportableCall(name, args)) this.#unknown();
     if (name === "date_add" || name === "date_sub") {
       this.#convert(first, "moment");
       const unit = args[2];
@@ -268,18 +268,43 @@ function resultsOf({ branches, otherwise }: Extract<Ast.Expression, { kind: "cas
   return [...branches.map(({ result }) => result), ...(otherwise === undefined ? [] : [otherwise])];
 }
 
-/** Versions agree on the difference of two like values, and on adding a TIME. */
+/** Uses of a common function on which the families disagree. */
+function isUnportableCall(name: string, args: readonly Ast.Expression[]): boolean {
+  const [first, second, third] = args;
+  // They number the weeks and days of a zero date differently.
+  if (name === "date_format") return second?.kind === "literal" && /%[UuVvXxj]/.test(second.value);
+  // MariaDB ignores a replacement that is NULL if there is nothing to replace.
+  if (name === "replace") return third?.kind !== "literal" || third.type === "null";
+  // Where it needs a valid date, MariaDB passes over a zero date as if it were NULL.
+  if (needsValidDate.test(name) && [first, second].some(isFirstOfSeveral)) return true;
+  return extractsDayAndTime(name, args);
+}
+
+function isFirstOfSeveral(node: Ast.Expression | undefined): boolean {
+  return node?.kind === "call" && (/^(?:coalesce|ifnull)$/.test(node.name) || node.args.some(isFirstOfSeveral));
+}
+
+/** MySQL 8.0 leaves the day out of such a number. */
+function extractsDayAndTime(name: string, [unit]: readonly Ast.Expression[]): boolean {
+  return name === "extract" && unit?.kind === "literal" && unit.value.startsWith("day_");
+}
+
+/** Versions agree on the difference of two like values, and on adding a TIME to another. */
 function mixesTimes(name: string, kinds: readonly Kind[]): boolean {
   const [first, second = "time"] = kinds;
   if (name === "from_days") return true;
   if (/^(?:timediff|addtime|subtime|timestamp|time_format|extract)$/.test(name) && kinds.includes("text")) return true;
   if (name === "timediff") return first !== second || first === "date";
-  return /^(?:addtime|subtime|timestamp)$/.test(name) && second !== "time" && second !== "formatted";
+  if (!/^(?:addtime|subtime|timestamp)$/.test(name)) return false;
+  return (second !== "time" && second !== "formatted") || (name !== "timestamp" && first !== "time");
 }
 
-/** MySQL 8.0 finds only text with as many bytes as it looks for, and pads with nothing to an empty string. */
+/** MySQL 8.0 finds only text with as many bytes as it looks for, inserts beyond the end, and pads with nothing to an empty string. */
 function isChangedTextCall(name: string, [, , padding]: readonly Ast.Expression[]): boolean {
-  return /^(?:locate|instr|position)$/.test(name) || (/^[lr]pad$/.test(name) && padding?.kind === "literal" && padding.value === "");
+  return (
+    /^(?:locate|instr|position|find_in_set|insert)$/.test(name) ||
+    (/^[lr]pad$/.test(name) && (padding?.kind !== "literal" || padding.value === ""))
+  );
 }
 
 /** Only MySQL applies bit operators to bytes. */

@@ -83,6 +83,9 @@ test.each([
   "INT AS (year(y))",
   "TEXT AS (char(a))",
   "TEXT AS (date_format(d, '%x-%v'))",
+  "TEXT AS (replace(s, 'a', s))",
+  "DATE AS (coalesce(d, d) + interval 1 day)",
+  "INT AS (extract(day_hour from d))",
 ])("the families convert the values of %s differently", (column) => {
   expect([codes(`${inputs}, g ${column}`), codes(`${inputs}, g ${column}`, false, true)]).toEqual([[], [26106]]);
 });
@@ -171,6 +174,9 @@ test.each([
   ["TEXT AS (left(`j`, locate(_utf8mb4' ', `j`) - 1))", 1],
   ["TEXT AS (lpad(`n`, 9, _utf8mb4''))", 1],
   ["TEXT AS (lpad(`n`, 9, _utf8mb4'0'))", 0],
+  ["TEXT AS (lpad(`n`, 9, `j`))", 1],
+  ["INT AS (find_in_set(_utf8mb4'e', `j`))", 1],
+  ["DATETIME AS (addtime(`d`, `t`))", 1],
   ["TIME AS (timediff(`t`, `d`))", 1],
   ["DATETIME AS (addtime(`d`, `d`))", 1],
   ["INT AS (extract(hour from json_unquote(`j`)))", 1],
