@@ -139,6 +139,7 @@ export {
   schemaOfName,
 } from "./ddl/core/outline.ts";
 export { type ParseOptions, parseStatement, parseStatements } from "./ddl/core/parser.ts";
+export { partitionNames } from "./ddl/core/partitions.ts";
 export { isReservedLater } from "./ddl/core/portable-names.ts";
 export { needsExpression } from "./ddl/core/print-expression.ts";
 export { type PrintOptions, printStatement } from "./ddl/core/printer.ts";

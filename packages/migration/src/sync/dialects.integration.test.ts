@@ -383,3 +383,22 @@ describe("values that MySQL changes when it copies a table", () => {
     expect(await warningsOf(config)).toMatchObject([{ code: 36174, detail: expect.stringContaining('"0000-00-00" in the target') }]);
   });
 });
+
+test("vectors without a key are found in MySQL", async () => {
+  const copied = "CREATE TABLE t (n INT, v VECTOR(1)); INSERT t VALUES (1, x'0000803f'), (1, x'00000040'), (1, x'00004040')";
+  const logged = `UPDATE t SET n = 2 WHERE HEX(v) = '00000040'; DELETE FROM t WHERE HEX(v) = '0000803F';
+    INSERT t SELECT seq, x'0000803f' FROM seq_3_to_300; UPDATE t SET n = -n WHERE n > 9; DELETE FROM t WHERE n < -99`;
+  await check(mariadb11, mysql9, { copied, logged });
+});
+
+test("defaults that the families only print differently are no difference", async () => {
+  const columns = `a BOOL DEFAULT (TRUE), b DECIMAL(4,2) DEFAULT (false), c BINARY(3) DEFAULT ('a'), d DATETIME DEFAULT '2020-12-31 23:59:59.9'`;
+  const history = { copied: `CREATE TABLE t (${columns})`, logged: `CREATE TABLE u (${columns})` };
+  expect(await reportedDifferences(mysql8, mariadb10, history)).toEqual([]);
+});
+
+test("a JSON column that CREATE TABLE … SELECT leaves without a default is reported", async () => {
+  const copied = "CREATE TABLE t (id INT, j JSON); ALTER TABLE t ALTER j DROP DEFAULT";
+  const differences = await reportedDifferences(mysql8, mysql9, { copied, logged: "CREATE TABLE u SELECT * FROM t" });
+  expect(differences).toEqual([expect.stringContaining("column j: default is none in the source and NULL in the target")]);
+});

@@ -31,6 +31,7 @@ import { adaptRebuilt } from "./adapt-rebuilt.ts";
 import { withoutSkippedChanges } from "./core/conditional-changes.ts";
 import { type SessionDefaults, sessionFacts } from "./core/ddl-session.ts";
 import { excerpt } from "./core/excerpt.ts";
+import { withFinalDefaults } from "./core/final-defaults.ts";
 import { filterClauses, isIgnored, judgeStatement } from "./core/judge-statement.ts";
 import { withKnownKeyNames } from "./core/tool-key-names.ts";
 import type { PlaceName } from "./core/written-statement.ts";
@@ -249,8 +250,8 @@ export class RebuiltDdl {
       if (known !== statement) return await this.#real(known, event, signal);
     }
     if (statement.kind === "alterTable" && before !== undefined && this.#dialect === "mysql") {
-      const effective = withoutSkippedChanges(statement, before);
-      if (effective.changes.length < statement.changes.length) return await this.#real(effective, event, signal, whole);
+      const effective = withFinalDefaults(withoutSkippedChanges(statement, before), before);
+      if (effective !== statement) return await this.#real(effective, event, signal, whole);
     }
     const [first] = names;
     const place = first ?? { schema: database ?? event.schema, name: "" };

@@ -2,15 +2,7 @@
  * Turns the source's SHOW CREATE TABLE into a statement for a target of the same family. Reusing the text preserves features that Skein
  * does not model. Names are routed, and details that the servers omit are added.
  */
-import {
-  type ColumnDefinition,
-  isLargeType,
-  outlineStatement,
-  quoteIdentifier,
-  schemaOfName,
-  type TableDefinition,
-  typeFacts,
-} from "@skein/mysql";
+import { type ColumnDefinition, outlineStatement, quoteIdentifier, schemaOfName, type TableDefinition } from "@skein/mysql";
 import { type NameRoutes, type PlaceName, writtenStatement } from "../../sync/core/written-statement.ts";
 
 export interface CreateTextOptions {
@@ -50,7 +42,7 @@ export function createText(text: string, definition: TableDefinition, options: C
     if (item === undefined) continue;
     // AUTO_INCREMENT implicitly makes it NOT NULL.
     if (column.autoIncrement === true && !item.includes(" NOT NULL")) kept[at] = item.replace(" AUTO_INCREMENT", " AUTO_INCREMENT NULL");
-    if (hasNoDefault(item, column)) withoutDefault.push(column.name);
+    if (hasNoDefault(column)) withoutDefault.push(column.name);
   }
   // ARCHIVE refuses ids below its counter, so let the copied rows advance it.
   const last = lines.slice(end).map((line) => (line.startsWith(") ENGINE=ARCHIVE ") ? line.replace(/ AUTO_INCREMENT=\d+/, "") : line));
@@ -100,12 +92,9 @@ function linesOf(text: string): string[] {
   return [...lines, text.slice(start)];
 }
 
-/** Both families print `DEFAULT NULL`, but MySQL not for types that seldom have a default. */
-function hasNoDefault(item: string, { nullable, type }: ColumnDefinition): boolean {
-  const { family, textForm } = typeFacts[type.name];
-  const isExempt = type.name === "timestamp" || family === "vector" || textForm !== undefined || isLargeType(type.name);
-  if (!nullable || isExempt) return false;
-  return !/ (?:DEFAULT|GENERATED|AS|AUTO_INCREMENT)\b/.test(item.replaceAll(/'(?:[^'\\]|\\.|'')*'/g, ""));
+/** A nullable column gets `DEFAULT NULL` unless a statement drops it. The default of a TIMESTAMP depends on the session instead. */
+function hasNoDefault({ nullable, type, defaultSql, generated, autoIncrement }: ColumnDefinition): boolean {
+  return nullable && defaultSql === undefined && generated === undefined && autoIncrement !== true && type.name !== "timestamp";
 }
 
 /** Folders of the source's machine, and the strings and names in which these words mean nothing. */

@@ -2,7 +2,7 @@
  * MariaDB evaluates IF [NOT] EXISTS against the table as it was before the ALTER. MySQL lacks these conditions, so a clause that
  * MariaDB skipped would fail there and take the rest of the statement with it.
  */
-import type { AlterTable, TableDefinition } from "@skein/mysql";
+import { type AlterTable, partitionNames, type TableDefinition } from "@skein/mysql";
 
 type Change = AlterTable["changes"][number];
 
@@ -10,8 +10,22 @@ interface Named {
   readonly name: string;
 }
 
+/** Returns `alter` itself if MariaDB skipped nothing. */
 export function withoutSkippedChanges(alter: AlterTable, before: TableDefinition): AlterTable {
-  return { ...alter, changes: alter.changes.filter((change) => !isSkipped(change, before)) };
+  const changes = alter.changes.flatMap((change) => (isSkipped(change, before) ? [] : withKnownPartitions(change, before)));
+  return changes.length === alter.changes.length && changes.every((change, at) => change === alter.changes[at])
+    ? alter
+    : { ...alter, changes };
+}
+
+/** Of several partitions, MariaDB drops those that exist, and adds none if one does. */
+function withKnownPartitions(change: Change, { partitioning = "" }: TableDefinition): Change[] {
+  const known = new Set(partitionNames(partitioning).map((name) => name.toLowerCase()));
+  const isKnown = (name: string) => known.has(name.toLowerCase());
+  if (change.kind === "addPartition" && change.ifNotExists) return partitionNames(change.text).some(isKnown) ? [] : [change];
+  if (change.kind !== "dropPartition" || !change.ifExists || change.names.every(isKnown)) return [change];
+  const names = change.names.filter(isKnown);
+  return names.length === 0 ? [] : [{ ...change, names }];
 }
 
 function isSkipped(change: Change, before: TableDefinition): boolean {

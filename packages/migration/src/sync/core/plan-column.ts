@@ -142,6 +142,7 @@ export function planColumn(
     comparable,
     matches: (value) => {
       if (value === null) return " IS NULL";
+      if (family === "vector" && image !== null) return ` IS NOT NULL AND ${image.sql} = ${image.literal(value)}`;
       return isDocument ? sameDocument(sqlName, `CAST(${comparable(value)} AS JSON)`) : ` = ${comparable(value)}`;
     },
     isDocument,
@@ -305,6 +306,9 @@ function imageOf(
     case "fixedBytes":
     case "geometry":
       return { ...plain, select: bytes, isLong };
+    case "vector":
+      // MySQL compares no vectors, only their bytes.
+      return { ...plain, sql: bytes, select: bytes, isLong };
     case "text": {
       // 'a' and 'A ' may be equal in the column's collation, and are different rows.
       const charset = charsetName(target.type.charset ?? "binary");
@@ -323,7 +327,6 @@ function imageOf(
       const number = `CAST(${sqlName} AS UNSIGNED)`;
       return { sql: number, literal: memberNumber(target), select: number, selected: memberNumber(target) };
     }
-    case "vector":
     case "xml":
       return null;
   }

@@ -73,6 +73,17 @@ export const conversion = (from: string, value: string, to: string): History => 
 
 export const fromMariadb: Record<string, History> = {
   "a default with a function of MariaDB": { copied: "CREATE TABLE t (a CHAR(32) DEFAULT SYS_GUID())", logged: "DO 0", stopsWith: 44020 },
+  "an ALTER changes the defaults of the columns that it adds": {
+    copied: oneRow,
+    logged: "ALTER TABLE t ADD b INT NOT NULL DEFAULT 5, ALTER b DROP DEFAULT, ALTER C SET DEFAULT 7, ADD c INT DEFAULT 5",
+  },
+  "partitions are added and dropped on conditions": {
+    copied: "",
+    logged: `CREATE TABLE t (a INT) partition by range (a) (partition p values less than (5), partition q values less than (9));
+      INSERT t VALUES (1), (6); ALTER TABLE t ADD PARTITION IF NOT EXISTS (PARTITION q VALUES LESS THAN (19));
+      ALTER TABLE t ADD PARTITION IF NOT EXISTS (PARTITION r VALUES LESS THAN (29)); INSERT t VALUES (20);
+      ALTER TABLE t DROP PARTITION IF EXISTS z; ALTER TABLE t DROP PARTITION IF EXISTS P, z`,
+  },
   "a schema gets only a comment": { copied: oneRow, logged: "ALTER DATABASE d COMMENT 'x'" },
   "rows are numbered in the order of a UUID key": {
     copied: `CREATE TABLE t (u UUID PRIMARY KEY);

@@ -293,6 +293,7 @@ function getsDefaultNull({ nullable, generated }: ColumnDefinition, { source, ta
 }
 
 const computed = "an expression";
+const truthValues = new Map(Object.entries({ "(true)": "1", "(false)": "0" }));
 const longText = { name: "longtext", length: undefined } as const;
 
 function collationOf(collation: string, { target }: Families): string {
@@ -304,12 +305,12 @@ function defaultText({ defaultSql, type, generated, autoIncrement }: ColumnDefin
   const isSameFamily = source === target;
   if (defaultSql === undefined || generated !== undefined || autoIncrement) return undefined;
   if (/^\(?NULL\)?$/i.test(defaultSql)) return "NULL";
-  // MySQL prints DEFAULT (-1) as (-(1)).
-  const signed = defaultSql.replace(/^\(-\(([\d.]+)\)\)$/, "(-$1)");
+  // MySQL prints DEFAULT (-1) as (-(1)), and keeps the words TRUE and FALSE.
+  const signed = truthValues.get(defaultSql) ?? defaultSql.replace(/^\(-\(([\d.]+)\)\)$/, "(-$1)");
   const bare = isSameFamily ? defaultSql : signed.replace(/^\((?:_\w+ ?)?('(?:[^'\\]|''|\\.)*'|-?[\d.]+|0x\w*|x'')\)$/s, "$1");
   if (!/^(?:'(?:[^'\\]|''|\\.)*'|[-\d.e+]+|[bx]'\w*'|0x\w*)$/s.test(bare)) return computed;
   if (bare === "x''") return "''";
-  if (isBytesType(type.name) && !isLargeType(type.name) && target !== "tidb") return bytesText(bare);
+  if (isBytesType(type.name) && !isLargeType(type.name) && target !== "tidb") return bytesText(bare, type);
   const holdsBytes = isBytesType(type.name) || type.charset === "binary";
   if (holdsBytes && (/^0x|^x'|[^\0-~]/.test(bare) || (!isSameFamily && /[^ -~]|\\/.test(bare)))) return "some bytes";
   // For an emoji, MariaDB prints a question mark and MySQL the bytes.
@@ -317,10 +318,11 @@ function defaultText({ defaultSql, type, generated, autoIncrement }: ColumnDefin
   return canonicalDefault(bare, type, "mysql").replaceAll("\\'", "''");
 }
 
-/** Servers print the same bytes as a string or in hex. */
-function bytesText(literal: string): string {
+/** Servers print the same bytes as a string or in hex, and MySQL does not pad those of an expression. */
+function bytesText(literal: string, { name, length = 1 }: ColumnDefinition["type"]): string {
   const hex = /^(?:0x|x')(\w*)/.exec(literal)?.[1] ?? Buffer.from(literal.startsWith("'") ? unquote(literal) : literal).toString("hex");
-  return hex === "" ? "''" : `0x${hex.toLowerCase()}`;
+  const padded = name === "binary" ? hex.padEnd(length * 2, "0") : hex;
+  return padded === "" ? "''" : `0x${padded.toLowerCase()}`;
 }
 
 function indexText(index: IndexDefinition, columns: readonly ColumnDefinition[], families: Families): string {

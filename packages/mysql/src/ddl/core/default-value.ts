@@ -84,11 +84,11 @@ function canonicalValue(value: string, isNumber: boolean, type: ColumnType, flav
   }
   const digits = isHex ? BigInt(value).toString() : value.trim();
   const facts = typeFacts[type.name];
-  if (facts.family === "temporal") return temporal(value, type, flavor);
+  if (facts.family === "temporal") return flavor === "mysql" ? rounded(value, type) : temporal(value, type);
   if (facts.bits !== undefined) {
-    const rounded = decimalText(digits, 0);
-    if (rounded === undefined) return undefined;
-    return type.zerofill && type.length !== undefined ? rounded.padStart(type.length, "0") : rounded;
+    const whole = decimalText(digits, 0);
+    if (whole === undefined) return undefined;
+    return type.zerofill && type.length !== undefined ? whole.padStart(type.length, "0") : whole;
   }
   switch (type.name as string) {
     case "decimal": {
@@ -166,17 +166,34 @@ function decimalText(text: string, decimals: number): string | undefined {
   return decimals === 0 ? minus + result : `${minus}${result.slice(0, -decimals)}.${result.slice(-decimals)}`;
 }
 
-function temporal(value: string, type: ColumnType, flavor: ServerFlavor): string {
+/** MySQL rounds the fractional seconds that the column does not hold, which can carry up to the year. */
+function rounded(value: string, type: ColumnType): string {
+  const { name, decimals = 0 } = type;
+  const cut = temporal(value, type);
+  const exact = temporal(value, { name: name === "time" ? name : "datetime", decimals: decimals + 1 });
+  const [, head = "", digits = ""] = /^(.*:\d\d)\.(\d*)[5-9]$/.exec(exact) ?? [];
+  if (head === "") return cut;
+  const next = String(Number(digits) + 1).padStart(decimals, "0");
+  if (next.length === decimals) return `${head}.${next}`;
+  const later = nextSecond(head);
+  return later === undefined ? cut : temporal(later, type);
+}
+
+/** Undefined for a date with a zero part. */
+function nextSecond(text: string): string | undefined {
+  const [, sign = "", hours, minutes, seconds] = /^(-?)(\d+):(\d\d):(\d\d)$/.exec(text) ?? [];
+  if (hours !== undefined) {
+    const total = Number(hours) * 3600 + Number(minutes) * 60 + Number(seconds) + 1;
+    return `${sign}${Math.floor(total / 3600)}:${Math.floor(total / 60) % 60}:${total % 60}`;
+  }
+  const ms = Date.parse(`${text.replace(" ", "T")}Z`);
+  return Number.isNaN(ms) ? undefined : new Date(ms + 1000).toISOString().replace(".000Z", "");
+}
+
+/** Fractional seconds that the column does not hold are cut, as MariaDB does. */
+function temporal(value: string, type: ColumnType): string {
   const decimals = type.decimals ?? 0;
-  // MySQL rounds, MariaDB cuts; a fraction that would carry into the seconds is cut.
-  const fraction = (text: string | undefined) => {
-    if (decimals === 0) return "";
-    const digits = (text ?? "").padEnd(decimals + 1, "0");
-    const cut = digits.slice(0, decimals);
-    const rounded = String(Number(cut) + 1).padStart(decimals, "0");
-    const up = flavor === "mysql" && (digits[decimals] as string) >= "5" && rounded.length === decimals;
-    return `.${up ? rounded : cut}`;
-  };
+  const fraction = (text = "") => (decimals === 0 ? "" : `.${text.padEnd(decimals, "0").slice(0, decimals)}`);
   const two = (text: string | undefined) => (text ?? "").padStart(2, "0");
   if (type.name === "time") {
     const found = /^(-?)(\d+):(\d{1,2})(?::(\d{1,2})(?:\.(\d*))?)?$/.exec(value);

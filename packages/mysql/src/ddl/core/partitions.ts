@@ -73,6 +73,11 @@ export function changePartitions(text: string, change: PartitionChange): string 
   }
 }
 
+/** Those that a PARTITION BY clause or a list of partitions names. */
+export function partitionNames(text: string): string[] {
+  return parseClause(text).partitions.map(({ name }) => name);
+}
+
 const partitionNamed = (name: string) => ({ name, text: `PARTITION \`${name}\`` });
 
 function print(clause: Clause): string {

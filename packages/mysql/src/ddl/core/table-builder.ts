@@ -11,16 +11,7 @@ import type {
   IndexPart,
   TableDefinition,
 } from "../../core/table.ts";
-import {
-  isKeptAsBlob,
-  isLargeType,
-  isSizedType,
-  isStringType,
-  type TypeFamily,
-  type TypeName,
-  typeFacts,
-  typeNames,
-} from "../../core/type-facts.ts";
+import { isLargeType, isSizedType, isStringType, type TypeFamily, type TypeName, typeFacts, typeNames } from "../../core/type-facts.ts";
 import type { CheckSpec, ColumnSpec, CreateTable, ForeignKeySpec, IndexSpec, TableOption, TypeSpec } from "./ast.ts";
 import {
   binaryCollation,
@@ -232,9 +223,9 @@ export function buildColumn(
 
 const now = (type: ColumnType) => (type.decimals === undefined ? "CURRENT_TIMESTAMP" : `CURRENT_TIMESTAMP(${type.decimals})`);
 
-/** MySQL prints no DEFAULT NULL for these, though they have it. */
+/** MySQL prints no DEFAULT NULL for TEXT and BLOB, though they have it. */
 function printsNoDefault(type: ColumnType, context: BuildContext): boolean {
-  return context.flavor === "mysql" && isKeptAsBlob(type.name) && typeFacts[type.name].textForm === undefined;
+  return context.flavor === "mysql" && isLargeType(type.name);
 }
 
 /** A table while it is being put together. */

@@ -47,6 +47,7 @@ alter table ints modify b bigint not null default 4, modify column h tinyint
 alter table vis modify b int, change c c2 bigint not null comment 'now named'
 [mysql] alter table vis alter column a set invisible
 [mysql] alter table vis alter column a set visible
+create table carried (a datetime default '2020-12-31 23:59:59.9', b time(1) default '10:59:59.99', c date default '2020-02-28 23:59:59.5', d datetime(2) default '2020-01-01 10:00:00.095', e time default '-0:59:59.6', f datetime(6) default '2020-01-01 10:00:00.9999995')
 alter table times modify g year not null, modify a datetime default '2021-02-03 04:05:06'
 alter table com comment 'new', engine = innodb, row_format=dynamic
 alter table js modify a text, add k json
