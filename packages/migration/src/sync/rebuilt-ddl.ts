@@ -50,7 +50,7 @@ import type { SchemaCharsets } from "./schema-charsets.ts";
 import { checkSkipped } from "./skipped-ddl.ts";
 import { keepingCounter } from "./table-counters.ts";
 import type { TimeZones } from "./time-zones.ts";
-import { checkSwap, checkTool, dropCopiedToolTable, toolAction } from "./tool-statements.ts";
+import { checkSwap, checkTool, dropCopiedToolTable, toolAction, withToolSession } from "./tool-statements.ts";
 import { sessionEngine } from "./unlogged-options.ts";
 
 export interface RebuiltDdlOptions extends DdlHandlerOptions {
@@ -165,7 +165,7 @@ export class RebuiltDdl {
         return nothingDone;
       case "execute": {
         await checkTool(this.#options, online.record, { schema: online.realSchema, name: online.realTable }, event, signal);
-        const copying = await this.#options.zones.ofTool(event, signal);
+        const copying = await withToolSession(this.#options, event, signal);
         const outcomes: DdlOutcome[] = [];
         for (const ddl of online.ddls) {
           for (const saved of parseOwn(this.#options, ddl)) {

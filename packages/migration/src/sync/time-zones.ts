@@ -43,13 +43,6 @@ export class TimeZones {
     return isKnown ? zone : (zoneOffset(zone, timestamp) ?? zone);
   }
 
-  /** A tool's swap is logged without a zone, but the tool copied the rows in the source's default one. */
-  async ofTool(event: QueryEvent, signal: AbortSignal): Promise<QueryEvent> {
-    if (event.timeZone !== null) return event;
-    const { rows } = await (await this.#options.source()).query("SELECT @@global.time_zone", signal);
-    return { ...event, timeZone: rows[0]?.[0] ?? null };
-  }
-
   /** False if an offset stands in for a zone, whose offset may change over the years. */
   async isExact(event: QueryEvent, signal: AbortSignal): Promise<boolean> {
     return event.timeZone === null || event.timeZone === (await this.of(event, signal));

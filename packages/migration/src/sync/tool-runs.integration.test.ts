@@ -1,6 +1,6 @@
-import { startMariadb } from "@skein/servers";
+import { startMariadb, startMysql } from "@skein/servers";
 import { expect, test } from "vitest";
-import { catchUp, prepare } from "./testing/history.ts";
+import { catchUp, prepare, reportedDifferences } from "./testing/history.ts";
 import { world } from "./testing/running-unit.ts";
 
 test("pt-online-schema-change may spell a table with capitals that the source ignores", async () => {
@@ -14,4 +14,18 @@ test("pt-online-schema-change may spell a table with capitals that the source ig
   });
   await catchUp(config);
   expect(await target.sql("SELECT * FROM d.items")).toEqual([{ id: "1", z: "2" }]);
+});
+
+test.each([
+  ["MariaDB 11", () => startMariadb(world, { release: "mariadb-11" })],
+  ["MySQL", () => startMysql(world, { settings: { "explicit-defaults-for-timestamp": "OFF" } })],
+])("the ALTER of a tool has the defaults of %s, which its swap is logged without", async (_name, startSource) => {
+  await using source = await startSource();
+  await using target = await startMariadb(world);
+  const differences = await reportedDifferences(source, target, {
+    copied: "CREATE TABLE t (id INT PRIMARY KEY, a VARCHAR(9)) CHARSET utf8mb3",
+    logged: `CREATE TABLE _t_ghc (id INT); CREATE TABLE _t_gho LIKE t; ALTER TABLE _t_gho CONVERT TO CHARSET utf8mb4;
+      ALTER TABLE _t_gho ADD at TIMESTAMP; RENAME TABLE t TO _t_del, _t_gho TO t; DROP TABLE _t_del, _t_ghc`,
+  });
+  expect(differences).toEqual([]);
 });

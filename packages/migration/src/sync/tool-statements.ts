@@ -17,6 +17,7 @@ import type { PlaceName } from "./core/written-statement.ts";
 import { type DdlHandlerOptions } from "./ddl-options.ts";
 import { parseOwn } from "./logged-ddl.ts";
 import { refuseOwnValues } from "./refused-alters.ts";
+import { readServerDefaults } from "./server-defaults.ts";
 import { refuseSharedAlter, warnOfPresentColumns } from "./shared-tables.ts";
 import { checkToolValues, type ToolValuesOptions } from "./tool-values.ts";
 
@@ -34,6 +35,24 @@ export function checkSwap(options: DdlHandlerOptions, statement: DdlStatement, e
   );
   if (isTools && renames.some(({ from, to }) => [from, to].some(({ schema, table }) => tables.isWanted(schema, table))))
     online.checkSwap(renames, excerpt(event.sql));
+}
+
+/** A swap is logged without the settings that only an ALTER uses. The tool's session had the source's defaults. */
+export async function withToolSession(options: DdlHandlerOptions, swap: QueryEvent, signal: AbortSignal): Promise<QueryEvent> {
+  const source = await options.source();
+  const { rows } = await source.query("SELECT @@global.time_zone, @@global.explicit_defaults_for_timestamp", signal);
+  const [timeZone = null, isExplicit] = rows[0] ?? [];
+  const ids = new Map(options.collationNames.entries().map(([id, name]) => [name, id]));
+  const collations = Object.entries((await readServerDefaults(source, signal)).collations).flatMap(([charset, name]) => {
+    const collation = ids.get(name);
+    return collation === undefined ? [] : { charset, collation };
+  });
+  return {
+    ...swap,
+    timeZone: swap.timeZone ?? timeZone,
+    explicitDefaultsForTimestamp: swap.explicitDefaultsForTimestamp ?? isExplicit === "1",
+    defaultCollations: swap.defaultCollations.length > 0 ? swap.defaultCollations : collations,
+  };
 }
 
 /** Call before the ALTERs that a tool has run on its shadow table run on the real one. */
