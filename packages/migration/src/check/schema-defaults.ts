@@ -38,7 +38,7 @@ export async function schemaRisks(
   decode?: Decode,
 ): Promise<CodedError[]> {
   const origins = Map.groupBy(schemas, ({ to }) => fold(to));
-  const known = new Set(target.isTiDB ? (await target.query("SHOW COLLATION", signal)).rows.map(([name]) => name ?? "") : []);
+  const known = await knownCollations(target, signal);
   return (await readCollations(target, signal, decode)).flatMap(({ name, collation }) => {
     const [own, ...others] = origins.get(fold(name)) ?? [];
     if (own === undefined || others.length > 0) return [];
@@ -49,6 +49,11 @@ export async function schemaRisks(
     const alter = `ALTER DATABASE ${quoteIdentifier(name)} CHARACTER SET ${wanted.replace(/_.*/, "")} COLLATE ${wanted}`;
     return dmErrors.schemaDefaults([quoteIdentifier(own.name), own.collation, collation, alter]);
   });
+}
+
+/** Those that are not mapped to another. Only what answers as TiDB has more of them than its dialect tells. */
+export async function knownCollations(target: Server, signal: AbortSignal): Promise<ReadonlySet<string>> {
+  return new Set(target.isTiDB ? (await target.query("SHOW COLLATION", signal)).rows.map(([name]) => name ?? "") : []);
 }
 
 const dialectOf = ({ isTiDB, flavor }: Server): DdlDialect => (isTiDB ? "tidb" : flavor);

@@ -12,7 +12,7 @@ import { shownTable } from "../target/core/shown-table.ts";
 import type { Target } from "../target/target.ts";
 import { floatDefaultsIn } from "./core/create-text.ts";
 import { dumpFileName } from "./core/dump-files.ts";
-import { orderOfKinds, tableKind } from "./core/row-rules.ts";
+import { orderOfKinds, tableKind, takesSequences } from "./core/row-rules.ts";
 import { SqlSplitter, subjectOf, withoutLeadingComments } from "./core/split-sql.ts";
 import { type DumpContents, statementBytesMax } from "./dump-contents.ts";
 import { type DumpFolder, readWhole } from "./dump-folder.ts";
@@ -58,7 +58,7 @@ export async function prepareLoadedTables(load: Load, signal: AbortSignal): Prom
   const tables = new Map<string, LoadedTable>();
   for (const source of found.toSorted((a, b) => order(a) - order(b))) {
     const { schema, table, definition } = source;
-    if (tableKind(definition) === "sequence" && target.flavor !== "mariadb") continue; // other families have none
+    if (tableKind(definition) === "sequence" && !takesSequences(target)) continue;
     const route = router.route(schema, table);
     const isCreated = await createSchema(target, route.schema, defaults.get(schema) ?? null, flavor, signal);
     if (isCreated && !load.files.values().some((file) => file.kind === "schema" && file.schema === schema))

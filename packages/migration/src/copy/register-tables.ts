@@ -6,6 +6,7 @@ import { claimPlans } from "./copy-plans.ts";
 import type { CopyRun } from "./copy-run.ts";
 import { type CopyTableRow, saveAll } from "./copy-store.ts";
 import { whereOf } from "./core/extra-args.ts";
+import { takesSequences } from "./core/row-rules.ts";
 import { registerTargets } from "./register-targets.ts";
 import { listTables, type SourceTable } from "./source.ts";
 import { sourceWork } from "./source-link.ts";
@@ -21,9 +22,9 @@ export async function registerTables(
 ): Promise<SourceTable[]> {
   const { target, store } = run;
   const listed = await sourceWork(() => listTables(connection, signal, { withEstimates: true }), signal);
-  // Other families have no sequences.
-  const takesSequences = run.flavor === "mariadb" && target.flavor === "mariadb" && !target.isTiDB;
-  const wanted = listed.filter(({ schema, table, kind }) => filter.tableAllowed(schema, table) && (kind !== "sequence" || takesSequences));
+  const wanted = listed.filter(
+    ({ schema, table, kind }) => filter.tableAllowed(schema, table) && (kind !== "sequence" || takesSequences(target)),
+  );
   await createEmptySchemas(run, wanted, filter, connection, signal);
   const fresh = wanted.filter(({ schema, table }) => !stored.some((row) => row.schema === schema && row.table === table));
   await saveAll(

@@ -175,6 +175,17 @@ export const commonErrors = {
     (column: string) => `${column} is plain in the target, but the source may not log its generated values, so an update can stop the task`,
     "Please make the column generated in the target too, or leave it out there until you switch over.",
   ),
+  sequenceOmitted: check(
+    26143,
+    (sequence: string) => `sequence ${sequence} is not migrated, since the target has no sequences of MariaDB`,
+    "Please give your application another source of numbers before you switch over, and start it above the sequence's value.",
+  ),
+  nearestCollation: check(
+    26144,
+    (own: string, other: string) =>
+      `text with the collation ${own} gets ${other} in the target, which compares and sorts some values differently`,
+    "Migrated rows are not changed by this. If your queries rely on trailing spaces, accents or letter case, please create the tables in the target with a collation that suits them.",
+  ),
   filterGap: check(
     26131,
     (table: string, gap: string) => `the filters may leave ${table} with other rows in the target than you intend: ${gap}`,

@@ -25,6 +25,7 @@ import { readRoutedSchemas, schemaRisks } from "../check/schema-defaults.ts";
 import { writtenTableRisks } from "../check/target-contents.ts";
 import { unknownZoneRisks } from "../check/unknown-zones.ts";
 import { compareDefinition, type Shown, showTable } from "../compare/definitions.ts";
+import { tableKind, takesSequences } from "../copy/core/row-rules.ts";
 import { listTables, logsCascades } from "../copy/source.ts";
 import { dmErrors, isServerFault } from "../errors.ts";
 import { type Router } from "../filter/core/router.ts";
@@ -279,7 +280,7 @@ export class DefinitionGuard {
     const { tables, target, isSharded } = replication;
     await using source = await this.#connect("source", signal);
     for (const { schema, table, kind } of this.#isListed ? [] : await listTables(source, signal))
-      if (kind !== "sequence" && tables.isWanted(schema, table)) this.mark([{ schema, name: table }]);
+      if ((kind !== "sequence" || !takesSequences(target)) && tables.isWanted(schema, table)) this.mark([{ schema, name: table }]);
     this.#isListed = true;
     const places = this.#nextMarked();
     if (withWarned) for (const [key, { place }] of this.#warned) places.set(key, place);
@@ -325,9 +326,10 @@ async function warningsOf(
   { serverVersion, hasCascades, cascadesDiffer }: SourceFacts,
   signal: AbortSignal,
 ): Promise<CodedError[]> {
+  const { schema, name } = own.definition;
+  if (tableKind(own.definition) === "sequence" && !takesSequences(target)) return [dmErrors.sequenceOmitted([quoteTable(schema, name)])];
   const { there, warning } = await compareDefinition(own, target, { router, foldName }, signal);
   const warnings = warning === null ? [] : [warning];
-  const { schema, name } = own.definition;
   const misread = misreadColumns(tracked(schema, name) ?? own.definition, own.definition, own.flavor);
   if (misread.length > 0) warnings.push(dmErrors.outdatedStructure([quoteTable(schema, name), misread.join(", ")]));
   if (there === null) return warnings;

@@ -402,3 +402,37 @@ test("a JSON column that CREATE TABLE … SELECT leaves without a default is rep
   const differences = await reportedDifferences(mysql8, mysql9, { copied, logged: "CREATE TABLE u SELECT * FROM t" });
   expect(differences).toEqual([expect.stringContaining("column j: default is none in the source and NULL in the target")]);
 });
+
+test("zero dates in old rows do not stop an ALTER that MySQL ran without reading them", async () => {
+  const copied = "SET sql_mode = ''; CREATE TABLE t (id INT NOT NULL, at DATETIME, g INT AS (1)); INSERT t (id, at) VALUES (1, 0)";
+  await check(mysql8, mariadb10, {
+    copied,
+    logged: "SET sql_mode = DEFAULT; ALTER TABLE t ADD n INT AFTER id; ALTER TABLE t ADD PRIMARY KEY (id)",
+  });
+});
+
+test("an empty default that MySQL ignores does not reach the target", async () => {
+  const columns = ["a TEXT NOT NULL DEFAULT ''", "b BLOB DEFAULT ''"];
+  const logged = `SET sql_mode = ''; CREATE TABLE u (${columns.join()}); ALTER TABLE t ADD (${columns.join()})`;
+  const copied = "CREATE TABLE t (id INT PRIMARY KEY); INSERT t VALUES (1)";
+  for (const target of [mariadb10, mysql9]) expect(await reportedDifferences(mysql8, target, { copied, logged })).toEqual([]);
+});
+
+test("MariaDB's sequences, JSON and newest collations are reported for MySQL", async () => {
+  const copied = "CREATE SEQUENCE early; CREATE TABLE t (j JSON, s VARCHAR(9)) COLLATE utf8mb4_uca1400_ai_ci";
+  const config = await prepare(mariadb11, mysql9, { copied, logged: "CREATE SEQUENCE late" });
+  expect((await doubtsOf(config)).map(({ code, detail }) => `${code} ${/`d`.`(\w+)`/.exec(detail)?.[1]}`)).toEqual([
+    "26143 early",
+    "26143 late",
+    "26135 t",
+  ]);
+  const report = JSON.stringify((await checkTask(world, [{ ...config, mode: "all", name: "fresh" }])).report);
+  expect(report).toContain("sequence `d`.`early` is not migrated");
+  expect(report).toContain("utf8mb4_uca1400_ai_ci gets utf8mb4_0900_ai_ci");
+});
+
+test("the emoji that MariaDB's CREATE TABLE … SELECT loses in a default is reported", async () => {
+  const logged = "CREATE TABLE t (s CHAR(1) CHARSET utf8mb4 DEFAULT '👍'); CREATE TABLE u SELECT * FROM t";
+  const warnings = await doubtsOf(await prepare(mariadb10, mariadb11, { copied: "", logged }));
+  expect(warnings).toMatchObject([{ code: 26102, detail: expect.stringContaining("`d`.`u`.`s`") }]);
+});

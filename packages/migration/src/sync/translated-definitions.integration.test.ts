@@ -176,6 +176,7 @@ test("what may treat new rows differently is named, and nothing else", async () 
   const [warning, ...more] = await doubtsOf(await prepare(mariadb, mysql9, { copied: table(`${usual}, ${others}`), logged: "DO 0" }));
   expect([warning?.code, more]).toEqual([26135, []]);
   expect(warning?.detail.split(/[:;] /).slice(1)).toEqual([
+    "j is text, which JSON_OBJECT() quotes",
     "u is text, not UUID",
     "only MySQL puts latitude first if a value of g has an SRID",
     "the default of r may give other values",

@@ -19,6 +19,13 @@ export function computed(expression: string, type?: Computed["type"]): Computed 
 export const quotedText = /`[^`]*`|'(?:[^'\\]|\\.)*'/g;
 export const dateLiteral = /'\d{4}-\d/;
 
+const plainDefault = /^\(?(?:NULL|[-+.\de]+|0x\w*|(?:_\w+ ?|[bx])?'(?:[^'\\]|''|\\.)*')\)?$|^current_timestamp(?:\(\d?\))?$/is;
+
+/** Whether a default is more than a literal or the current time. */
+export function isExpression(defaultSql: string | undefined): defaultSql is string {
+  return defaultSql !== undefined && !plainDefault.test(defaultSql);
+}
+
 export function isPortable(column: Computed, columns: readonly ColumnDefinition[]): boolean {
   return !dependsOnFamily(column.generated?.expression) && conversionsOf(column, columns).arePortable && !losesFractions(column, columns);
 }

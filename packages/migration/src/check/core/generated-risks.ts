@@ -2,12 +2,14 @@
 import type { CodedError } from "@skein/base";
 import { type ColumnDefinition, type Connection, findColumn, quoteIdentifier, quoteTable, type TableDefinition } from "@skein/mysql";
 import { dmErrors } from "../../errors.ts";
-import { conversionsOf } from "./conversions.ts";
+import { type Computed, conversionsOf } from "./conversions.ts";
 import {
   comparesPadded,
+  computed,
   dateLiteral,
   dependsOnCharset,
   dependsOnZone,
+  isExpression,
   isPortable,
   mentions,
   quotedText,
@@ -52,20 +54,27 @@ export function versionRisks(
   const [own, other] = [from, to].map(({ serverVersion }) => serverVersion.split(".", 2).join("."));
   if (from.flavor !== to.flavor || to.isTiDB || own === other) return [];
   const { columns, checks } = existing ?? source;
-  const dividing = checks
-    .filter(({ expression }) => from.flavor === "mysql" && expression.replaceAll(quotedText, "").includes("/"))
-    .map(({ name }) => dmErrors.writesMayDiffer([quoteTable(source.schema, source.name), `check ${name} may accept other rows`]));
-  const defaults = columns
-    .filter(({ defaultSql = "" }) => from.flavor === "mariadb" && changedInMariadb.test(defaultSql.replaceAll(quotedText, "")))
-    .map(({ name }) => dmErrors.writesMayDiffer([quoteTable(source.schema, source.name), `the default of ${name} may give other values`]));
-  return columns
-    .filter((column) => {
-      const { dependsOnVersion, comparesByDefault } = conversionsOf(column, columns);
-      return from.flavor === "mysql" ? dependsOnVersion : comparesByDefault || changedInMariadb.test(column.generated?.expression ?? "");
-    })
-    .map(({ name }) => dmErrors.familyDependentColumn([`${quoteTable(source.schema, source.name)}.${quoteIdentifier(name)}`]))
-    .concat(dividing, defaults);
+  const table = quoteTable(source.schema, source.name);
+  const hasChanged = (column: Computed) => {
+    const { dependsOnVersion, comparesByDefault } = conversionsOf(column, columns);
+    return from.flavor === "mysql" ? dependsOnVersion : comparesByDefault || changedInMariadb.test(codeOf(column));
+  };
+  const isOtherCheck = (expression: string) =>
+    hasChanged(computed(expression)) || (from.flavor === "mysql" && codeOf(computed(expression)).includes("/"));
+  const writes = [
+    ...checks.filter(({ expression }) => isOtherCheck(expression)).map(({ name }) => `check ${name} may accept other rows`),
+    ...columns.flatMap(({ name, type, check, defaultSql }) => [
+      ...(check !== undefined && isOtherCheck(check) ? [`the check of ${name} may accept other rows`] : []),
+      ...(isExpression(defaultSql) && hasChanged(computed(defaultSql, type)) ? [`the default of ${name} may give other values`] : []),
+    ]),
+  ];
+  return [
+    ...columns.filter(hasChanged).map(({ name }) => dmErrors.familyDependentColumn([`${table}.${quoteIdentifier(name)}`])),
+    ...writes.map((part) => dmErrors.writesMayDiffer([table, part])),
+  ];
 }
+
+const codeOf = ({ generated }: Computed): string => generated?.expression.replaceAll(quotedText, "") ?? "";
 
 /** MariaDB 11 omits generated columns from the FULL images of updates. */
 export function unloggedRisks(

@@ -11,6 +11,7 @@ import {
 } from "@skein/mysql";
 import { dmErrors } from "../../errors.ts";
 import { isCascading } from "../../sync/core/foreign-key-roles.ts";
+import { hasOtherRules } from "./collation-risks.ts";
 import { losesPadding, mentions } from "./dependencies.ts";
 import { generatedRisks } from "./generated-risks.ts";
 import { sessionRisks } from "./session-risks.ts";
@@ -89,15 +90,6 @@ export function jsonRisks({ schema, name, columns }: TableDefinition, existing: 
   return (existing?.columns ?? columns)
     .filter(({ type }) => type.name === "json")
     .map((column) => dmErrors.jsonTypesLost([`${quoteTable(schema, name)}.${quoteIdentifier(column.name)}`]));
-}
-
-/** Whether the other family's nearest collation has lost the language, or treats accents or letter case differently. */
-function hasOtherRules(own: string, other: string): boolean {
-  const [was, now] = [own, other].map((name) =>
-    /(?:(?<=utf8mb4_)(\w+_)?0900_|uca1400_((?!nopad)[^_]+_)?(?:nopad_)?)(a._c.\w*)$/.exec(name),
-  );
-  const hasLanguage = (parts: RegExpExecArray) => (parts[1] ?? parts[2]) !== undefined;
-  return was != null && now != null && (was[3] !== now[3] || hasLanguage(was) !== hasLanguage(now));
 }
 
 function isCascaded({ name }: ColumnDefinition, { foreignKeys }: TableDefinition): boolean {

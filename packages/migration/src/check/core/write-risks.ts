@@ -3,9 +3,8 @@ import type { CodedError } from "@skein/base";
 import { type ColumnDefinition, findColumn, isTextOrBytesType, quoteTable, type TableDefinition, typeFacts } from "@skein/mysql";
 import { dmErrors } from "../../errors.ts";
 import { jsonCheckedColumn } from "../../target/core/shown-table.ts";
-import { computed, dependsOnServer, losesPadding, mentions, quotedText } from "./dependencies.ts";
+import { computed, dependsOnServer, isExpression, losesPadding, mentions, quotedText } from "./dependencies.ts";
 
-const plainDefault = /^\(?(?:NULL|[-+.\de]+|0x\w*|(?:_\w+ ?|[bx])?'(?:[^'\\]|''|\\.)*')\)?$|^current_timestamp(?:\(\d?\))?$/is;
 /** MariaDB 11 takes other Unix times than the other servers. */
 const hasOwnRange = /\bfrom_unixtime\(/i;
 
@@ -26,9 +25,10 @@ export function writeRisks(source: TableDefinition, target: TableDefinition): Co
     const isOtherNow = defaultSql === "(now())" && (type.decimals ?? 0) > 0;
     const isOtherDefault =
       hasSpareFraction(defaultSql, type) ||
-      (!plainDefault.test(defaultSql) && (isOtherNow || readsComputed(defaultSql) || differs(defaultSql, type)));
+      (isExpression(defaultSql) && (isOtherNow || readsComputed(defaultSql) || differs(defaultSql, type)));
     return [
       ...(typeFacts[type.name].textForm === undefined ? [] : [`${name} is text, not ${type.name.toUpperCase()}`]),
+      ...(jsonCheckedColumn(check ?? "") === name && there.type.name !== "json" ? [`${name} is text, which JSON_OBJECT() quotes`] : []),
       ...(typeFacts[type.name].family === "geometry" && type.srid !== 0
         ? [`only MySQL puts latitude first if a value of ${name} has an SRID`]
         : []),

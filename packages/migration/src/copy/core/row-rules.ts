@@ -1,5 +1,5 @@
 /** Restrictions on how a table's rows are read and written. */
-import { isRowStart, type TableDefinition } from "@skein/mysql";
+import { isRowStart, type ServerFlavor, type TableDefinition } from "@skein/mysql";
 
 /** A sequence is one row of figures; a MERGE table shows the rows of others. */
 export type TableKind = "table" | "sequence" | "merge";
@@ -8,6 +8,8 @@ export function tableKind({ options, engine }: TableDefinition): TableKind {
   if (options?.includes("SEQUENCE=1") === true) return "sequence";
   return /^mrg_/i.test(engine ?? "") ? "merge" : "table";
 }
+
+export const takesSequences = ({ flavor }: { readonly flavor: ServerFlavor }): boolean => flavor === "mariadb";
 
 /** Sequences come first because defaults refer to them; MERGE tables follow their underlying tables. */
 export const orderOfKinds: Readonly<Record<TableKind, number>> = { sequence: 0, table: 1, merge: 2 };

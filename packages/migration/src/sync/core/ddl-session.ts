@@ -54,7 +54,10 @@ export function rebuiltSession(
 ): string[] {
   const assignments = [...timeOf(event, timezone), ...whatIsUnsaid(event, defaults)];
   if (event.sqlMode === null) return assignments;
-  const modes = sqlModeNames(event.sqlMode, flavor).filter((mode) => portableModes.has(mode));
+  const logged = sqlModeNames(event.sqlMode, flavor).filter((mode) => portableModes.has(mode));
+  // In strict mode these can only refuse old rows, which the target may read although the source did not.
+  const isStrict = logged.some((mode) => mode.startsWith("STRICT_"));
+  const modes = logged.filter((mode) => !(isStrict && mode.startsWith("NO_ZERO_")));
   // MariaDB truncates excess fractional seconds and MySQL rounds them. Each has a mode that imitates the other.
   const truncates = truncatesFractions(event, flavor);
   if (dialect === "mysql" && truncates) modes.push("TIME_TRUNCATE_FRACTIONAL");

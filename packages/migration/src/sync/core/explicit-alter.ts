@@ -8,6 +8,7 @@ import {
   type IndexDefinition,
   ignoresForeignKeys,
   isForeignKeyIndex,
+  isKeptAsBlob,
   isSameCondition,
   type TableDefinition,
   type TableOption,
@@ -78,7 +79,10 @@ function explicitColumn(written: ColumnSpec, { after, target }: AlteredTable): C
   const column = named(after.columns, written.name);
   if (column === undefined) return written;
   const isKey = after.indexes.some(({ kind, parts }) => kind === "primary" && parts.some((part) => part.column === column.name));
-  const spec = isKey ? withoutNull(written) : written;
+  const { defaultSql, ...withoutDefault } = written;
+  const isIgnored = defaultSql === "''" && isKeptAsBlob(column.type.name) && (column.defaultSql ?? "NULL") === "NULL";
+  const effective = isIgnored ? withoutDefault : written;
+  const spec = isKey ? withoutNull(effective) : effective;
   if (spec.type.name === "timestamp" && spec.generated === undefined && spec.rowBound === undefined)
     return withTimestampDefaults(spec, column);
   const { name, charset, collation } = column.type;

@@ -11,7 +11,16 @@ import type {
   IndexPart,
   TableDefinition,
 } from "../../core/table.ts";
-import { isLargeType, isSizedType, isStringType, type TypeFamily, type TypeName, typeFacts, typeNames } from "../../core/type-facts.ts";
+import {
+  isKeptAsBlob,
+  isLargeType,
+  isSizedType,
+  isStringType,
+  type TypeFamily,
+  type TypeName,
+  typeFacts,
+  typeNames,
+} from "../../core/type-facts.ts";
 import type { CheckSpec, ColumnSpec, CreateTable, ForeignKeySpec, IndexSpec, TableOption, TypeSpec } from "./ast.ts";
 import {
   binaryCollation,
@@ -189,7 +198,9 @@ export function buildColumn(
     column.generated = spec.generated;
     if (context.flavor === "mariadb") column.nullable = true;
   } else if (spec.rowBound === undefined) {
-    if (spec.defaultSql !== undefined && (column.nullable || !/^NULL$/i.test(spec.defaultSql))) {
+    // Outside strict mode, MySQL ignores an empty default where it takes no other literal.
+    const isIgnored = context.flavor === "mysql" && !context.fromServer && spec.defaultSql === "''" && isKeptAsBlob(type.name);
+    if (spec.defaultSql !== undefined && !isIgnored && (column.nullable || !/^NULL$/i.test(spec.defaultSql))) {
       // MySQL 9.7 takes a number as a member's name. MySQL 8 and MariaDB take it as its position.
       const takesName = context.flavor === "mysql" && context.version >= 90_700 && type.name === "enum";
       const isName = takesName && /^\d+$/.test(spec.defaultSql) && type.members?.includes(spec.defaultSql) === true;
