@@ -82,6 +82,15 @@ describe("a worker that dies between a DDL and its checkpoint", () => {
     { ...exchange, name: "a partition and a table that look the same change rows", waiting: "ALTER TABLE part" },
     { ...exchange, name: "a translated statement exchanges a partition", waiting: "ALTER TABLE `s`.`part`", isTranslated: true },
     { ...swap, name: "a translated statement swaps columns", waiting: "ALTER TABLE `s`.`spot`", isTranslated: true },
+    {
+      name: "a translated statement converts and renames a column whose values were checked",
+      setup: "CREATE TABLE code (id INT PRIMARY KEY, word VARCHAR(9)); INSERT INTO code VALUES (1, '12')",
+      ddl: "ALTER TABLE code CHANGE word number INT",
+      held: "code",
+      waiting: "ALTER TABLE `s`.`code`",
+      done: "SELECT 1 FROM s.code WHERE number = 12",
+      isTranslated: true,
+    },
   ])("$name once", async ({ setup, ddl, held, waiting, done, ...rest }) => {
     const target = "isTranslated" in rest ? mysql : mariadb;
     await using watcher = await openSql(target);

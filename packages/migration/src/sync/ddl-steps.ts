@@ -73,6 +73,11 @@ export class DdlSteps {
     return this.#record?.place === this.#place;
   }
 
+  /** A previous run got as far as the next step. It has passed the checks before it, and the table may already have changed. */
+  get hasPassedChecks(): boolean {
+    return this.isRepeat && (this.#record?.step ?? -1) >= this.#next;
+  }
+
   /** The steps that follow are those of this statement, or of one part of it. */
   async begin(event: QueryEvent, signal: AbortSignal, part = ""): Promise<void> {
     if (this.#record === undefined) this.#record = await this.#read(signal);

@@ -17,6 +17,7 @@ import { familyDifference, replacedNulls, roundedFractions } from "./core/family
 import { lateTimes } from "./core/late-times.ts";
 import { type PlaceName, valueOfItsOwn } from "./core/written-statement.ts";
 import type { DdlHandlerOptions } from "./ddl-options.ts";
+import type { DdlSteps } from "./ddl-steps.ts";
 import { hasLongTimestamps, isLongTimestampVersion } from "./server-defaults.ts";
 import type { TimeZones } from "./time-zones.ts";
 
@@ -46,14 +47,15 @@ export function differInTimestamps({ flavor, sourceVersion, target }: DdlHandler
 }
 
 export async function refuseDifferentValues(
-  options: DdlHandlerOptions,
+  options: DdlHandlerOptions & { readonly steps: DdlSteps },
   alter: AlterTable,
   place: PlaceName,
   before: TableDefinition | undefined,
   event: QueryEvent,
   signal: AbortSignal,
 ): Promise<void> {
-  const { router, flavor, target } = options;
+  const { router, flavor, target, steps } = options;
+  if (steps.hasPassedChecks) return;
   const to = router.route(place.schema, place.name);
   const differences = alter.changes.flatMap((change) => [
     target.isTiDB || target.flavor !== flavor ? familyDifference(change, before, target.flavor) : null,
@@ -73,13 +75,13 @@ export async function refuseDifferentValues(
 
 /** A conversion to or from TIMESTAMP gives each row the offset of its own date, which a target without the zone's rules cannot. */
 export async function refuseShiftedTimes(
-  { router, target, zones }: Pick<DdlHandlerOptions, "router" | "target"> & { readonly zones: TimeZones },
+  { router, target, zones, steps }: Pick<DdlHandlerOptions, "router" | "target"> & { readonly zones: TimeZones; readonly steps: DdlSteps },
   statement: DdlStatement | undefined,
   before: TableDefinition | undefined,
   event: QueryEvent,
   signal: AbortSignal,
 ): Promise<void> {
-  if (statement?.kind !== "alterTable" || before === undefined || (await zones.isExact(event, signal))) return;
+  if (statement?.kind !== "alterTable" || before === undefined || steps.hasPassedChecks || (await zones.isExact(event, signal))) return;
   const to = router.route(before.schema, before.name);
   for (const change of statement.changes) {
     if (change.kind !== "modifyColumn" && change.kind !== "changeColumn") continue;

@@ -60,7 +60,7 @@ export async function runAsWritten(
   const tracked = [...before.values()][0]?.tracked;
   if (outline.what === "alter table" && mayConvertTimes(event, tracked)) {
     const [alter] = logged.statements();
-    await refuseShiftedTimes({ router, target, zones }, alter, tracked, event, signal);
+    await refuseShiftedTimes(options, alter, tracked, event, signal);
   }
   const [place] = names;
   if (outline.what === "alter table" && differInTimestamps(options) && /\bTIMESTAMP\b/i.test(event.sql)) {
