@@ -123,6 +123,7 @@ test("rows from before a column is redefined are read by the type that it had", 
     ["c FLOAT", "0.1", "ALTER TABLE t MODIFY c DOUBLE"],
     ["c ENUM('a','b','c')", "'c'", "UPDATE t SET c = 'a'; ALTER TABLE t MODIFY c ENUM('a','b')"],
     ["c VARCHAR(9)", "'é'", "ALTER TABLE t MODIFY c ENUM('a','é')"],
+    ["c VARCHAR(9) CHARSET latin1", "'é'", "RENAME TABLE t TO u; CREATE TABLE t (id INT NOT NULL, c VARCHAR(9) CHARSET utf8mb4)"],
     ["c CHAR(9)", "'b'", "ALTER TABLE t MODIFY c SET('a','b')"],
     ["c INT, e INT", "2, 3", "ALTER TABLE t DROP c, ADD n INT"],
     [

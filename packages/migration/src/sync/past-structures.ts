@@ -119,7 +119,13 @@ export class PastStructures {
     let present = await this.present(now.schema, now.name, signal);
     const asFound = { present, target, alters: null, redefined: new Set<string>() };
     // Spares most tables the search of the binlog.
-    if (target === null || (present !== null && isSameLayout(target, present) && (rows === undefined || fitsLog(rows, present))))
+    if (target === null) return asFound;
+    if (
+      present !== null &&
+      isSameLayout(target, present) &&
+      !encodeDifferently(present, target) &&
+      (rows === undefined || fitsLog(rows, present))
+    )
       return asFound;
     let fate = fateOf(past, await pending.list(signal));
     const { place } = fate ?? {};
