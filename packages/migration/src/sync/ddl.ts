@@ -32,6 +32,7 @@ import { type DdlHandlerOptions, type DdlOutcome, merge, nothingDone } from "./d
 import { DdlSteps } from "./ddl-steps.ts";
 import { dropSchemaPartly } from "./dropped-schema.ts";
 import { warnOfFilteredRows } from "./filtered-rows.ts";
+import { followReplacedIndexes } from "./follow-indexes.ts";
 import { correctGeneratedCreate } from "./generated-create.ts";
 import { warnOfLastingDoubts } from "./lasting-doubts.ts";
 import { dropLaterKeys, restoreLaterKeys } from "./later-keys.ts";
@@ -118,7 +119,8 @@ export class DdlHandler {
     if (outcome.executed > 0) await warnOfLastingDoubts({ ...this.#options, zones: this.#zones }, outcome.changes, logged, signal);
     // The source's defaults have changed even if the target's have not.
     else if (outline?.what.endsWith("database") === true) this.#charsets.follow(outline.names[0]?.schema ?? event.schema, null);
-    return outcome;
+    if (outcome.executed === 0 || shards !== null) return outcome;
+    return merge([outcome, { ...nothingDone, changes: await followReplacedIndexes(this.#options, outcome.changes, event, signal) }]);
   }
 
   async #restoreKeys(outline: StatementOutline, { schema: current, end }: QueryEvent, signal: AbortSignal): Promise<void> {

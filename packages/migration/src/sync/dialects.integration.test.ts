@@ -436,3 +436,27 @@ test("the emoji that MariaDB's CREATE TABLE … SELECT loses in a default is rep
   const warnings = await doubtsOf(await prepare(mariadb10, mariadb11, { copied: "", logged }));
   expect(warnings).toMatchObject([{ code: 26102, detail: expect.stringContaining("`d`.`u`.`s`") }]);
 });
+
+test("old rows get the document null in a JSON NOT NULL column that MySQL adds", async () => {
+  const copied = "CREATE TABLE t (n INT); INSERT t VALUES (1), (2), (3)";
+  const logged = "ALTER TABLE t ADD j JSON NOT NULL FIRST, RENAME TO u; UPDATE u SET n = 4 WHERE n = 1; DELETE FROM u WHERE n = 2";
+  for (const source of [mysql8, mysql9]) expect(await reportedDifferences(source, mariadb11, { copied, logged })).toEqual([]);
+});
+
+describe("the index that a copied foreign key has brought", () => {
+  const key = "FOREIGN KEY (a) REFERENCES p (id)";
+  test.each([
+    ["goes when another serves", "", "CREATE INDEX wide ON t (a, s)"],
+    ["is renamed with a new key", "", `ALTER TABLE t DROP FOREIGN KEY k; ALTER TABLE t ADD CONSTRAINT k2 ${key}`],
+    ["stays if it was named", "ADD KEY k (a),", `CREATE INDEX wide ON t (a, s); ALTER TABLE t ADD CONSTRAINT k2 ${key}`],
+    ["waits for a statement that renames it", "ADD KEY k (a),", "CREATE INDEX wide ON t (a, s); ALTER TABLE t RENAME INDEX k TO n"],
+  ])("%s", async (_name, index, logged) => {
+    const copied = `${withParent}; ALTER TABLE t ${index} ADD CONSTRAINT k ${key}`;
+    for (const [source, target] of [
+      [mysql8, mysql9],
+      [mysql9, mariadb10],
+      [mariadb10, mariadb11],
+    ] as const)
+      expect(await reportedDifferences(source, target, { copied, logged }), source.version).toEqual([]);
+  });
+});

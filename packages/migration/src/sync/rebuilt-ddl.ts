@@ -28,6 +28,7 @@ import { isSystemSchema } from "../filter/core/table-filter.ts";
 import { retiredBy } from "../shard/core/change.ts";
 import { tableName } from "../shard/core/group.ts";
 import { adaptRebuilt } from "./adapt-rebuilt.ts";
+import { withNullDocuments } from "./core/alter-for-mariadb.ts";
 import { withoutSkippedChanges } from "./core/conditional-changes.ts";
 import { type SessionDefaults, sessionFacts } from "./core/ddl-session.ts";
 import { excerpt } from "./core/excerpt.ts";
@@ -133,7 +134,8 @@ export class RebuiltDdl {
     if (parts.length > 1) for (const part of parts) this.#refuseByFilter(part, event);
     if (statement.kind !== "alterTable" || this.#dialect === "tidb") return parts;
     const isWhole = this.#options.eventFilter.isEmpty || [statement, ...parts].every((one) => isLetPass(this.#options, one, event));
-    return isWhole ? withRenameApart(statement) : parts;
+    const singles = isWhole ? withRenameApart(statement) : parts;
+    return this.#options.flavor === "mysql" && this.#dialect === "mariadb" ? singles.flatMap(withNullDocuments) : singles;
   }
 
   /** A filter that stops the task must do so before any part has run, since the operator decides about the whole statement. */

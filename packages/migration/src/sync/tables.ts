@@ -375,6 +375,11 @@ export class Tables {
     return definition;
   }
 
+  /** As the source has it now, which may be after statements that replication has yet to reach. */
+  present(schema: string, table: string, signal: AbortSignal): Promise<TableDefinition | null> {
+    return this.#past.present(schema, table, signal);
+  }
+
   /** Without asking a server. */
   current(schema: string, table: string): TableDefinition | null {
     return this.#options.tracker.table(schema, table) ?? this.#known(schema, table);

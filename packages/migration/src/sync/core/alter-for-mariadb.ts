@@ -1,5 +1,5 @@
 /** What MySQL leaves alone when it changes a table, written out for a MariaDB target. */
-import { type AlterTable, definitionToStatement, type TableDefinition } from "@skein/mysql";
+import { type AlterTable, type DdlStatement, definitionToStatement, type TableDefinition } from "@skein/mysql";
 import { type AlteredTable, defaultCharsetOf, withChecksApart } from "./explicit-alter.ts";
 
 type Change = AlterTable["changes"][number];
@@ -7,6 +7,24 @@ type Change = AlterTable["changes"][number];
 export function alterForMariadb(statement: AlterTable, table: AlteredTable): AlterTable {
   const changes = [...statement.changes.flatMap(withChecksApart), ...shortenedKeys(statement, table)];
   return withoutConvertedJson({ ...statement, changes }, table);
+}
+
+/** MySQL fills a new JSON NOT NULL column with the document `null`. In MariaDB that takes a default, which a second statement drops. */
+export function withNullDocuments(statement: DdlStatement): DdlStatement[] {
+  if (statement.kind !== "alterTable") return [statement];
+  const drops: Change[] = [];
+  const changes = statement.changes.map((change): Change => {
+    if (change.kind !== "addColumn") return change;
+    const { name, type, nullable, defaultSql, generated } = change.column;
+    if (type.name !== "json" || nullable !== false || defaultSql !== undefined || generated !== undefined) return change;
+    drops.push({ kind: "alterColumnDefault", name });
+    return { ...change, column: { ...change.column, defaultSql: "('null')" } };
+  });
+  if (drops.length === 0) return [statement];
+  return [
+    { ...statement, changes },
+    { kind: "alterTable", table: statement.table, changes: drops },
+  ];
 }
 
 /** MySQL takes a dropped column out of a unique key. MariaDB refuses that, so the key is replaced. */

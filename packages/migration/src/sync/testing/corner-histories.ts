@@ -216,7 +216,6 @@ export const toMysql: Record<string, History> = {
 };
 
 export const betweenFamilies: Record<string, History> = {
-  "JSON NOT NULL for old rows": { copied: twoRows, logged: "ALTER TABLE t ADD j JSON NOT NULL", stopsWith: 36061 },
   "numbers become an ENUM of digits": {
     copied: "CREATE TABLE t (v INT); INSERT INTO t VALUES (1)",
     logged: "ALTER TABLE t MODIFY v ENUM('2','1')",

@@ -84,6 +84,7 @@ export const fromMariadb: Record<string, History> = {
       ALTER TABLE t ADD PARTITION IF NOT EXISTS (PARTITION r VALUES LESS THAN (29)); INSERT t VALUES (20);
       ALTER TABLE t DROP PARTITION IF EXISTS z; ALTER TABLE t DROP PARTITION IF EXISTS P, z`,
   },
+  "JSON NOT NULL for old rows": { copied: oneRow, logged: "ALTER TABLE t ADD j JSON NOT NULL", stopsWith: 36061 },
   "a schema gets only a comment": { copied: oneRow, logged: "ALTER DATABASE d COMMENT 'x'" },
   "rows are numbered in the order of a UUID key": {
     copied: `CREATE TABLE t (u UUID PRIMARY KEY);
