@@ -1,15 +1,12 @@
 /** The precheck of each table: its definition on both servers, the rules that name it, and what the target already has in it. */
 
-import type { CodedError } from "@skein/base";
 import { type Connection, quoteTable, type TableDefinition } from "@skein/mysql";
 import type { SubtaskConfig } from "../config/subtask-config.ts";
-import { takesSequences } from "../copy/core/row-rules.ts";
-import { listTables, logsCascades } from "../copy/source.ts";
+import { logsCascades } from "../copy/source.ts";
 import { dmErrors } from "../errors.ts";
 import { routedTables, selectionOf } from "../filter/core/table-selection.ts";
 import { commentVersion, hasJsonTable, nameFolding, readServerDefaults } from "../sync/server-defaults.ts";
 import { crossShardCascades } from "../target/core/definition-differences.ts";
-import { collationRisks } from "./core/collation-risks.ts";
 import { createFilterRisks } from "./core/filter-risks.ts";
 import { foreignCheckpoints } from "./core/foreign-checkpoints.ts";
 import { unloggedRisks, versionRisks } from "./core/generated-risks.ts";
@@ -27,7 +24,8 @@ import {
 } from "./core/structure.ts";
 import { cascadeRisks, jsonRisks, partitionRisks, valueRisks } from "./core/value-risks.ts";
 import { outsideUnionRisks } from "./outside-unions.ts";
-import { knownCollations, type RoutedSchema, readRoutedSchemas, schemaRisks } from "./schema-defaults.ts";
+import { type RoutedSchema, readRoutedSchemas, schemaRisks } from "./schema-defaults.ts";
+import { serverRisks } from "./server-risks.ts";
 import { overruledEntries, readTables, type Source, unmatchedEntries, variable } from "./source-facts.ts";
 import { switchedCheckRisks } from "./source-programs.ts";
 import { strayTableRisks } from "./stray-tables.ts";
@@ -60,8 +58,7 @@ export async function structureProblems(
   const continued = new Set<string>();
   const links: DeleteLink[] = [];
   const schemas: RoutedSchema[] = [];
-  const collations = new Set<string>();
-  const sequences: CodedError[] = [];
+  const created: TableDefinition[] = [];
   const dialect = target.isTiDB ? "tidb" : target.flavor;
   const version = commentVersion(target.serverVersion);
   const isSkein = target.isTiDB && (await variable(target, "version_comment", signal)).startsWith("Skein");
@@ -95,9 +92,6 @@ export async function structureProblems(
     if (subtask.mode !== "dump") schemas.push(...(await readRoutedSchemas(connection, selection, subtask.metaSchema, signal)));
     const isMigrated = (schema: string, table: string) => selection.filter.tableAllowed(schema, table);
     const filterRisks = createFilterRisks(subtask, isMigrated);
-    if (subtask.mode !== "dump" && connection.flavor === "mariadb" && !takesSequences(target))
-      for (const { schema, table, kind } of await listTables(connection, signal))
-        if (kind === "sequence" && isMigrated(schema, table)) sequences.push(dmErrors.sequenceOmitted([quoteTable(schema, table)]));
     for (const [index, own] of routed.entries()) {
       const { schema, table, extracted } = own.route;
       if (own.definition === null) {
@@ -105,8 +99,7 @@ export async function structureProblems(
         continue;
       }
       const there = existing[index]?.definition ?? null;
-      for (const { type } of there === null && subtask.mode !== "dump" ? own.definition.columns : [])
-        if (typeof type.collation === "string") collations.add(type.collation);
+      if (there === null) created.push(own.definition);
       const first = written.get(quoteTable(schema, table));
       if (first === undefined) written.set(quoteTable(schema, table), own.definition);
       else merged.add(quoteTable(schema, table));
@@ -153,8 +146,8 @@ export async function structureProblems(
     contents.push(...(await leftoverRisks(target, new Set([...prepared].filter((name) => !continued.has(name))), signal)));
   if (isFresh || continues) contents.push(...(await strayTableRisks(sources, isFresh ? null : former, target, fold, signal)));
   contents.push(...(await schemaRisks(target, schemas, fold, signal)));
-  const used = [...collations, ...schemas.map(({ collation }) => collation)];
-  contents.push(...sequences, ...collationRisks(used, dialect, await knownCollations(target, signal)));
+  if (sources.some(({ subtask }) => subtask.mode !== "dump"))
+    contents.push(...(await serverRisks(sources, target, { created, schemas }, signal)));
   // First, since the report shows only the first warnings.
   return [...contents.map(warning), ...problems];
 }

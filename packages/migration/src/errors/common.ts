@@ -186,6 +186,12 @@ export const commonErrors = {
       `text with the collation ${own} gets ${other} in the target, which compares and sorts some values differently`,
     "Migrated rows are not changed by this. If your queries rely on trailing spaces, accents or letter case, please create the tables in the target with a collation that suits them.",
   ),
+  caseSensitiveTarget: check(
+    26145,
+    (source: string) =>
+      `source ${source} ignores the letter case of table and database names, but the target does not, so queries that spell them differently will fail there`,
+    "Please use a target with `lower_case_table_names = 1`, or make sure that your application spells all names as the source lists them.",
+  ),
   filterGap: check(
     26131,
     (table: string, gap: string) => `the filters may leave ${table} with other rows in the target than you intend: ${gap}`,

@@ -1,5 +1,6 @@
 import { startMariadb, startMysql } from "@skein/servers";
 import { expect, test } from "vitest";
+import { checkTask } from "../check/check-task.ts";
 import { catchUp, prepare, reportedDifferences } from "./testing/history.ts";
 import { world } from "./testing/running-unit.ts";
 
@@ -13,6 +14,7 @@ test("pt-online-schema-change may spell a table with capitals that the source ig
       INSERT _Items_new (id) SELECT id FROM Items; RENAME TABLE Items TO _Items_old, _Items_new TO Items; DROP TABLE _Items_old`,
   });
   await catchUp(config);
+  expect(JSON.stringify((await checkTask(world, [config])).report)).toContain("code=26145");
   expect(await target.sql("SELECT * FROM d.items")).toEqual([{ id: "1", z: "2" }]);
 });
 

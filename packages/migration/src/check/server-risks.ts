@@ -1,0 +1,40 @@
+/** What an application has in its source and will miss in the target, whichever table it uses. */
+import type { CodedError } from "@skein/base";
+import { type Connection, quoteTable, type TableDefinition } from "@skein/mysql";
+import { takesSequences } from "../copy/core/row-rules.ts";
+import { listTables } from "../copy/source.ts";
+import { dmErrors } from "../errors.ts";
+import { selectionOf } from "../filter/core/table-selection.ts";
+import { readServerDefaults } from "../sync/server-defaults.ts";
+import { collationRisks } from "./core/collation-risks.ts";
+import { knownCollations, type RoutedSchema } from "./schema-defaults.ts";
+import type { Source } from "./source-facts.ts";
+
+interface Migrated {
+  /** The tables that the target does not have yet. */
+  readonly created: readonly TableDefinition[];
+  readonly schemas: readonly RoutedSchema[];
+}
+
+export async function serverRisks(
+  sources: readonly Source[],
+  target: Connection,
+  { created, schemas }: Migrated,
+  signal: AbortSignal,
+): Promise<CodedError[]> {
+  const risks: CodedError[] = [];
+  const ignoresCase = async (server: Connection) => (await readServerDefaults(server, signal)).lowerCaseTableNames !== 0;
+  for (const { subtask, connection } of (await ignoresCase(target)) ? [] : sources)
+    if (await ignoresCase(connection)) risks.push(dmErrors.caseSensitiveTarget([subtask.sourceId]));
+  for (const source of takesSequences(target) ? [] : sources) risks.push(...(await omittedSequences(source, signal)));
+  const ofColumns = created.flatMap(({ columns }) => columns.flatMap(({ type }) => type.collation ?? []));
+  const collations = [...ofColumns, ...schemas.map(({ collation }) => collation)];
+  return [...risks, ...collationRisks(collations, target.isTiDB ? "tidb" : target.flavor, await knownCollations(target, signal))];
+}
+
+async function omittedSequences({ subtask, connection }: Source, signal: AbortSignal): Promise<CodedError[]> {
+  const { filter } = selectionOf(subtask);
+  return (connection.flavor === "mariadb" ? await listTables(connection, signal) : [])
+    .filter(({ schema, table, kind }) => kind === "sequence" && filter.tableAllowed(schema, table))
+    .map(({ schema, table }) => dmErrors.sequenceOmitted([quoteTable(schema, table)]));
+}
