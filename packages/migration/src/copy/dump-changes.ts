@@ -11,7 +11,7 @@ import { type LoggingServer, outlineEvent, parseEvent } from "../sync/core/logge
 import { foldedKeyOf } from "../sync/core/table-key.ts";
 import { concernedNames, type PlaceName } from "../sync/core/written-statement.ts";
 import { LogHistory } from "../sync/log-history.ts";
-import { commentVersion } from "../sync/server-defaults.ts";
+import { readLoggingServer } from "../sync/server-defaults.ts";
 import type { SourceDefinition, SourceTable } from "./source.ts";
 
 interface Dumped {
@@ -40,7 +40,7 @@ export async function refuseChangedTables(
   signal: AbortSignal,
 ): Promise<void> {
   if (comparePositions(start, end) === 0) return;
-  const server = { flavor: source.flavor, sourceVersion: commentVersion(source.serverVersion) };
+  const server = await readLoggingServer(source, signal);
   const dumped = new Set(tables.map(({ schema, table }) => foldedKeyOf(schema, table)));
   const written = new Set<string>();
   const history = new LogHistory(world, endpointOf(from), async () => source);

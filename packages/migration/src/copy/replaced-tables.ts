@@ -9,12 +9,12 @@ import { isServerFault } from "../errors.ts";
 import { createEventFilter } from "../filter/core/event-filter.ts";
 import { createOnlineTables, type OnlineTables } from "../filter/core/online-ddl.ts";
 import type { TableFilter } from "../filter/core/table-filter.ts";
-import { outlineEvent } from "../sync/core/logged-statement.ts";
+import { type LoggingServer, outlineEvent } from "../sync/core/logged-statement.ts";
 import { renamesOf } from "../sync/core/rename-evidence.ts";
 import { keyOf } from "../sync/core/table-key.ts";
 import { concernedNames, type PlaceName } from "../sync/core/written-statement.ts";
 import { LogHistory } from "../sync/log-history.ts";
-import { commentVersion } from "../sync/server-defaults.ts";
+import { readLoggingServer } from "../sync/server-defaults.ts";
 import { isSignedCreate, isToolTrigger } from "../sync/tool-runs.ts";
 import { textOf } from "../target/core/meta-tables.ts";
 import { type CopyRun, type CopyTable, isMerged, restartsMax } from "./copy-run.ts";
@@ -54,13 +54,14 @@ async function* loggedReplacements(run: CopyRun, connection: Connection, begin: 
   const history = new LogHistory(run.world, endpointOf(run.config.from), async () => connection);
   const { onlineDdl, shadowTableRules, trashTableRules } = run.config;
   const shadows = onlineDdl ? new Shadows(createOnlineTables(shadowTableRules, trashTableRules)) : null;
+  const server = await readLoggingServer(connection, signal);
   let isWorthReading = run.tables.some(({ row }) => row.state === "gone");
   for await (const event of history.since({ ...begin, gtidSet: null }, signal)) {
     if (event.kind !== "query" && event.kind !== "rows") continue;
     isWorthReading ||= await hasNewerTable(run, connection, event.timestamp, signal);
     if (!isWorthReading) return;
     if (event.kind !== "query") continue;
-    const outline = outlineOf(event, connection);
+    const outline = outlineOf(event, server);
     if (outline === null) continue;
     shadows?.watch(outline, event);
     // Replication turns a tool's swap into an ALTER.
@@ -104,9 +105,9 @@ async function hasNewerTable(run: CopyRun, connection: Connection, sinceSeconds:
   return rows.some(([schema, name]) => find(run, { schema: textOf(schema ?? ""), name: textOf(name ?? "") }) !== undefined);
 }
 
-function outlineOf(event: QueryEvent, { flavor, serverVersion }: Connection): StatementOutline | null {
+function outlineOf(event: QueryEvent, server: LoggingServer): StatementOutline | null {
   if (event.role !== "statement" || !/\b(?:RENAME|CREATE)\b/i.test(event.sql)) return null;
-  return outlineEvent(event, { flavor, sourceVersion: commentVersion(serverVersion) });
+  return outlineEvent(event, server);
 }
 
 function find({ tables }: CopyRun, { schema, name }: PlaceName): CopyTable | undefined {

@@ -12,7 +12,7 @@ import { type LoggingServer, outlineEvent, parseEvent } from "../sync/core/logge
 import { foldedKeyOf } from "../sync/core/table-key.ts";
 import { concernedNames } from "../sync/core/written-statement.ts";
 import { LogHistory } from "../sync/log-history.ts";
-import { commentVersion } from "../sync/server-defaults.ts";
+import { readLoggingServer } from "../sync/server-defaults.ts";
 import { countMoves, endOfLog, readDefinition, type SourceDefinition } from "./source.ts";
 
 interface Run {
@@ -54,7 +54,7 @@ export class SnapshotChanges {
     const end = await endOfLog(connection, signal);
     using _turn = await this.#turn.acquire(signal);
     if (comparePositions(this.#readUpTo, end) >= 0) return;
-    const server = { flavor: connection.flavor, sourceVersion: commentVersion(connection.serverVersion) };
+    const server = await readLoggingServer(connection, signal);
     const history = new LogHistory(this.#run.world, endpointOf(this.#run.config.from), async () => connection);
     for await (const event of history.since({ ...this.#readUpTo, gtidSet: null }, signal)) {
       if (comparePositions(event.end, end) > 0) break;

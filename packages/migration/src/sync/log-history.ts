@@ -19,7 +19,7 @@ import { openRelayedStream } from "../relay/relayed-stream.ts";
 import { binlogsIn } from "../relay/segment.ts";
 import { outlineEvent } from "./core/logged-statement.ts";
 import { TransactionOutline } from "./core/transaction-outline.ts";
-import { commentVersion } from "./server-defaults.ts";
+import { readLoggingServer } from "./server-defaults.ts";
 
 export interface TransactionEnd {
   readonly kind: "committed" | "rolledBack" | "prepared";
@@ -105,10 +105,10 @@ export class LogHistory {
 
   /** Each with its session's default schema. By GTID where possible, since the position may be from another server. */
   async *statementsSince(start: Position, signal: AbortSignal): AsyncGenerator<{ outline: StatementOutline; defaultSchema: string }> {
-    const { flavor, serverVersion } = await this.#source();
+    const server = await readLoggingServer(await this.#source(), signal);
     for await (const event of this.#read(start, signal, start.gtidSet === null ? "position" : "gtid")) {
       if (event.kind !== "query" || event.role !== "statement") continue;
-      const outline = outlineEvent(event, { flavor, sourceVersion: commentVersion(serverVersion) });
+      const outline = outlineEvent(event, server);
       if (outline !== null) yield { outline, defaultSchema: event.schema };
     }
   }

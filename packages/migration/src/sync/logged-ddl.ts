@@ -2,7 +2,6 @@
 import { isCodedError } from "@skein/base";
 import {
   type DdlStatement,
-  lowerName,
   parseStatements,
   type QueryEvent,
   type StatementOutline,
@@ -28,12 +27,10 @@ export class LoggedDdl {
   #isLetPass: boolean | null = null;
 
   constructor(options: LoggedDdlOptions, event: QueryEvent) {
-    const { flavor, lowerCaseTableNames } = options;
     this.#options = options;
     this.event = event;
-    this.sqlMode = sqlModeOf(event, flavor);
-    const written = outlineEvent(event, options);
-    this.outline = written !== null && lowerCaseTableNames === 1 ? inLowerCase(written) : written;
+    this.sqlMode = sqlModeOf(event, options.flavor);
+    this.outline = outlineEvent(event, options);
   }
 
   /** Throws if the text does not parse. */
@@ -95,16 +92,6 @@ export function isLetPass(options: LoggedDdlOptions, statement: DdlStatement, ev
 /** What the event filter leaves of the statements, by table and clause. */
 export function passingParts(options: LoggedDdlOptions, statements: readonly DdlStatement[], event: QueryEvent): DdlStatement[] {
   return statements.flatMap(splitStatement).flatMap((part) => filterClauses(options, part, event).passing ?? []);
-}
-
-/** Row events use the names as the server stores them. */
-function inLowerCase(outline: StatementOutline): StatementOutline {
-  const names = outline.names.map((each) => ({
-    ...each,
-    name: lowerName(each.name),
-    ...(each.schema === undefined ? {} : { schema: lowerName(each.schema) }),
-  }));
-  return { ...outline, names };
 }
 
 /** An operator's statements, or those saved for a tool: no logged session applies to them. */

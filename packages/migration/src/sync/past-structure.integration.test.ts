@@ -141,3 +141,16 @@ test("rows from before a column is redefined are read by the type that it had", 
     await expect(check(source, target, { copied: table(columns), logged }), logged).resolves.toBeUndefined();
   }
 });
+
+test("later statements may spell names with capitals that the source ignores", async () => {
+  await using source = await startMariadb(world, { settings: { "binlog-row-metadata": "NO_LOG", "lower-case-table-names": "1" } });
+  await using target = await startMariadb(world);
+  const copied = "ALTER DATABASE d CHARSET latin1; CREATE TABLE Users (id INT PRIMARY KEY, a VARCHAR(9), b VARCHAR(9))";
+  for (const later of [
+    "ALTER TABLE Users RENAME COLUMN a TO name",
+    "RENAME TABLE Users TO People",
+    "RENAME TABLE Users TO People; CREATE TABLE Users (n INT) ENGINE = Aria; ALTER TABLE People ADD n INT",
+    "CREATE TABLE t (v VARCHAR(9)); INSERT t VALUES ('é'); ALTER DATABASE D CHARSET utf8mb4",
+  ])
+    await expect(check(source, target, { copied, logged: `INSERT Users VALUES (1, 'é', 'b'); ${later}` }), later).resolves.toBeUndefined();
+});

@@ -9,7 +9,6 @@ import { isCodedError } from "@skein/base";
 import {
   type DdlDialect,
   type DdlStatement,
-  lowerName,
   mapTables,
   type QueryEvent,
   quoteTable,
@@ -20,7 +19,6 @@ import {
   type TableDefinition,
   type TableName,
   type TrackedChange,
-  withDefaultSchema,
   withRenameApart,
 } from "@skein/mysql";
 import { dmErrors } from "../errors.ts";
@@ -34,6 +32,7 @@ import { type SessionDefaults, sessionFacts } from "./core/ddl-session.ts";
 import { excerpt } from "./core/excerpt.ts";
 import { withFinalDefaults } from "./core/final-defaults.ts";
 import { filterClauses, isIgnored, judgeStatement } from "./core/judge-statement.ts";
+import { withStoredNames } from "./core/logged-statement.ts";
 import { withKnownKeyNames } from "./core/tool-key-names.ts";
 import type { PlaceName } from "./core/written-statement.ts";
 import { type DdlHandlerOptions, type DdlOutcome, merge, nothingDone } from "./ddl-options.ts";
@@ -74,7 +73,7 @@ export class RebuiltDdl {
     const outcomes: DdlOutcome[] = [];
     for (const statement of statements) {
       if (statement.kind === "other") continue;
-      const whole = this.#asStored(withDefaultSchema(statement, event.schema));
+      const whole = withStoredNames(statement, event.schema, this.#options);
       checkSwap(this.#options, whole, event);
       for (const single of this.#split(whole, event)) outcomes.push(await this.#single(single, event, signal));
     }
@@ -84,7 +83,7 @@ export class RebuiltDdl {
   /** An ALTER that an operator skips still decides how later rows are logged. One that renames leaves them their names in the target. */
   async skip(statements: readonly DdlStatement[], event: QueryEvent, signal: AbortSignal): Promise<DdlOutcome> {
     const { tables, online } = this.#options;
-    const [alter] = statements.map((statement) => this.#asStored(withDefaultSchema(statement, event.schema)));
+    const [alter] = statements.map((statement) => withStoredNames(statement, event.schema, this.#options));
     if (alter !== undefined && statementRenames(alter).length > 0) return this.#outdateRenamed(alter, event);
     if (alter?.kind !== "alterTable") return nothingDone;
     if (alter.changes.some((clause) => clause.kind !== "dropColumn" && retiredBy(clause).length > 0)) return nothingDone;
@@ -104,7 +103,7 @@ export class RebuiltDdl {
     const { tracker } = this.#options;
     const outcome = await this.run(instead, event, signal);
     const altered = outcome.changes.filter((change) => change.kind === "tableAltered");
-    const [alter] = own.map((statement) => this.#asStored(withDefaultSchema(statement, event.schema)));
+    const [alter] = own.map((statement) => withStoredNames(statement, event.schema, this.#options));
     if (alter?.kind !== "alterTable" || statementRenames(alter).length > 0) return outcome;
     const before = altered.find(({ table }) => table.schema === alter.table.schema && table.name === alter.table.name)?.before;
     const replaced = before && tracker.table(before.schema, before.name);
@@ -150,11 +149,6 @@ export class RebuiltDdl {
     isIgnored(judgeStatement(this.#options, { kind: "dropTables", tables: [first], ifExists: true }, event));
   }
 
-  #asStored(statement: DdlStatement): DdlStatement {
-    if (this.#options.lowerCaseTableNames !== 1) return statement;
-    return mapTables(statement, (schema, name) => ({ schema: lowerName(schema), name: lowerName(name) }));
-  }
-
   async #single(statement: DdlStatement, event: QueryEvent, signal: AbortSignal): Promise<DdlOutcome> {
     await dropCopiedToolTable(this.#options, statement, event, signal);
     const online = toolAction(this.#options, statement);
@@ -171,7 +165,7 @@ export class RebuiltDdl {
         const outcomes: DdlOutcome[] = [];
         for (const ddl of online.ddls) {
           for (const saved of parseOwn(this.#options, ddl)) {
-            const real = mapTables(this.#asStored(withDefaultSchema(saved, online.record.ghostSchema)), (schema, table) =>
+            const real = mapTables(withStoredNames(saved, online.record.ghostSchema, this.#options), (schema, table) =>
               schema === online.record.ghostSchema && table === online.record.ghostTable
                 ? { schema: online.realSchema, name: online.realTable }
                 : { schema, name: table },

@@ -3,6 +3,7 @@
 import { type Connection, lowerName, MysqlServerError } from "@skein/mysql";
 import type { Target } from "../target/target.ts";
 import type { SessionDefaults } from "./core/ddl-session.ts";
+import type { LoggingServer } from "./core/logged-statement.ts";
 
 export interface ServerDefaults {
   /** As in versioned comments: 80015, 101111, 110806. */
@@ -28,6 +29,12 @@ export async function readServerDefaults(server: Queries, signal: AbortSignal): 
     collations: await defaultCollations(server, signal),
     lowerCaseTableNames: names === "1" ? 1 : names === "2" ? 2 : 0,
   };
+}
+
+/** What it takes to read the statements in a server's binlog. */
+export async function readLoggingServer(server: Queries, signal: AbortSignal): Promise<LoggingServer> {
+  const { version, lowerCaseTableNames } = await readServerDefaults(server, signal);
+  return { flavor: server.flavor, sourceVersion: version, lowerCaseTableNames };
 }
 
 /** Gives names that are one table in a server the same spelling. */

@@ -345,7 +345,13 @@ class Syncer implements SyncUnit {
     const loaded = config.mode === "load&sync" && stored.global === null ? copy : earlierCopy;
     if (loaded !== null) await warnOfUncopiedTables({ source, history, filter, copy: loaded, start, warnings }, signal);
     const position = () => this.#reader?.position ?? start;
-    const pending = new PendingAlters({ history, flavor, sourceVersion: defaults.version, position });
+    const pending = new PendingAlters({
+      history,
+      flavor,
+      sourceVersion: defaults.version,
+      lowerCaseTableNames: defaults.lowerCaseTableNames,
+      position,
+    });
     const operators = this.#operators;
     const shards = await openSourceShards(
       { world, config, flavor, target, order, router, online, operators, isAnew, checkpoint: start, subtasks: this.#options.subtasks },

@@ -13,7 +13,7 @@ import {
 import { keyOf } from "./core/table-key.ts";
 import type { DdlHandlerOptions } from "./ddl-options.ts";
 
-type Options = Pick<DdlHandlerOptions, "flavor" | "source" | "sourceVersion" | "history">;
+type Options = Pick<DdlHandlerOptions, "flavor" | "source" | "sourceVersion" | "lowerCaseTableNames" | "history">;
 
 /** The renames that concern real tables; null if all do. */
 export async function realRenames(

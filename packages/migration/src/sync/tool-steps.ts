@@ -6,7 +6,7 @@ import { concernedNames, type PlaceName } from "./core/written-statement.ts";
 import type { DdlHandlerOptions } from "./ddl-options.ts";
 import { isToolTrigger } from "./tool-runs.ts";
 
-type Options = Pick<DdlHandlerOptions, "clock" | "flavor" | "history" | "online" | "sourceVersion">;
+type Options = Pick<DdlHandlerOptions, "clock" | "flavor" | "history" | "online" | "sourceVersion" | "lowerCaseTableNames">;
 
 /** Null if the event does not tell. */
 type Judge = (event: BinlogEvent) => boolean | null;
