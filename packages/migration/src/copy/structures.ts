@@ -27,6 +27,7 @@ import { shownTable } from "../target/core/shown-table.ts";
 import { getsStricterKey, hasStricterKey } from "../target/core/stricter-keys.ts";
 import { lenientMode, strictMode, takesSameValues } from "../target/core/strictness.ts";
 import { withFreeCheckNames } from "../target/free-check-names.ts";
+import { withStoredKeyNames } from "../target/generated-names.ts";
 import type { Target } from "../target/target.ts";
 import { duplicateIn, isMissingTable, refusalIn } from "../target/target-errors.ts";
 import { type CopyColumns, copyColumns } from "./core/columns.ts";
@@ -140,7 +141,8 @@ export async function prepareTargetTable(
       });
       for (const note of notes) options.log?.warn("the statement differs in the target", { note, table: textOf(name) });
       // MySQL needs a default schema to report a function that generated columns cannot use (MD5).
-      await withFreeCheckNames(sql, (text) => target.ddl(bytesOf(text), { signal, schema: route.schema }));
+      const named = await withStoredKeyNames(target, sql, route.table, signal);
+      await withFreeCheckNames(named, (text) => target.ddl(bytesOf(text), { signal, schema: route.schema }));
     }
     const exact = floatDefaults.map(([column, value]) => `ALTER COLUMN ${quoteIdentifier(bytesOf(column))} SET DEFAULT ${value}`);
     if (exact.length > 0) await target.ddl(`ALTER TABLE ${name} ${exact.join(", ")}`, { signal, assignments: asInSource });
@@ -200,12 +202,14 @@ async function createByText(
     assignments[0] = "sql_mode = 'NO_ENGINE_SUBSTITUTION,ALLOW_INVALID_DATES,IGNORE_BAD_TABLE_OPTIONS'";
     assignments.push("innodb_strict_mode = 0");
   }
-  const { text, schema, sequences, withoutDefault } = written;
+  const { schema, sequences, withoutDefault } = written;
+  const route = router.route(definition.schema, definition.name);
+  const text = await withStoredKeyNames(target, written.text, route.table, signal);
   const run = async () => {
     const isMade = await target.ddl(bytesOf(text), { signal, schema, assignments, expects: [tableExists] });
     if (!isMade || withoutDefault.length === 0) return isMade;
     const changes = withoutDefault.map((column) => `ALTER COLUMN ${quoteIdentifier(bytesOf(column))} DROP DEFAULT`);
-    return await target.ddl(`ALTER TABLE ${targetName(router.route(definition.schema, definition.name))} ${changes.join(", ")}`, {
+    return await target.ddl(`ALTER TABLE ${targetName(route)} ${changes.join(", ")}`, {
       signal,
     });
   };

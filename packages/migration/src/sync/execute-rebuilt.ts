@@ -3,6 +3,7 @@
 import { type DdlDialect, type DdlStatement, printStatement, type QueryEvent, splitStatement, statementTables } from "@skein/mysql";
 import { bytesOf } from "../target/core/meta-tables.ts";
 import { withFreeCheckNames } from "../target/free-check-names.ts";
+import { withStoredKeyNames } from "../target/generated-names.ts";
 import { rebuiltSession, type SessionDefaults } from "./core/ddl-session.ts";
 import { excerpt } from "./core/excerpt.ts";
 import { reusesColumnName } from "./core/reused-names.ts";
@@ -38,6 +39,7 @@ export async function executeRebuilt(
   // MySQL needs a default schema to report a function that generated columns cannot use (MD5).
   const schema = /^(?:createTable|alterTable|createIndex)$/.test(routed.kind) ? (tables[0]?.schema ?? "") : "";
   const exchanged = routed.kind === "alterTable" ? routed.changes.find((change) => change.kind === "exchangePartition")?.table : undefined;
+  const named = routed.kind === "createTable" ? await withStoredKeyNames(target, sql, routed.table.name, signal) : sql;
   const outcome = await steps.run(
     {
       tables,
@@ -46,7 +48,7 @@ export async function executeRebuilt(
       execute: (hasRun) => {
         const running = { signal, schema, hasRun, expects: wasThereErrors };
         const run = (session: readonly string[]) =>
-          withFreeCheckNames(sql, (text) => target.ddl(bytesOf(text), { ...running, assignments: session }));
+          withFreeCheckNames(named, (text) => target.ddl(bytesOf(text), { ...running, assignments: session }));
         return flavor === "mysql" && dialect === "mariadb" ? runInMariadb(target, routed, assignments, run, signal) : run(assignments);
       },
     },
