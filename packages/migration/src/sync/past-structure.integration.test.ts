@@ -30,7 +30,8 @@ test.each([
       if (code === null) {
         await synced(running, past);
         expect(await expectEqual(source, target, "p")).toBe(2);
-      } else expect((await running.ended).error).toMatchObject({ code });
+      } else
+        expect((await running.ended).error).toMatchObject({ code, message: expect.stringContaining("has changed or dropped the table") });
     } finally {
       await running.kill();
     }

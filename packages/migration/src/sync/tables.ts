@@ -326,11 +326,16 @@ export class Tables {
     const tracked = await this.#definitionFor(map, loggedSeconds, signal);
     const logged = tracked && withLoggedCharsets(withLoggedKinds(tracked, map), map);
     const definition = logged && (await this.#past.withCharsets(logged, loggedSeconds, signal));
-    if (definition === null || lacksMembers(definition, map))
-      throw dmErrors.trackerTarget([quoteTable(route.schema, route.table), quoteTable(schema, table)]);
+    const unknown = (why: string) =>
+      dmErrors.trackerTarget([quoteTable(route.schema, route.table), quoteTable(schema, table)], new Error(why));
+    if (definition === null)
+      throw unknown(
+        "the source has changed or dropped the table since, and the binlog does not tell which columns and members these rows had",
+      );
+    if (lacksMembers(definition, map)) throw unknown("neither the binlog nor the target tells the members that an ENUM or SET had");
     await this.#options.shards?.admit(definition);
     const target = await this.targetDefinition(route.schema, route.table, signal);
-    if (target === null) throw dmErrors.trackerTarget([quoteTable(route.schema, route.table), quoteTable(schema, table)]);
+    if (target === null) throw unknown("the target has no such table");
     const decide = (eventType: string) => eventFilter.decide({ schema, table, eventType });
     const copied = copy?.table(schema, table) ?? null;
     const server = this.#options.target;
