@@ -7,6 +7,7 @@ import { dmErrors } from "../errors.ts";
 import { selectionOf } from "../filter/core/table-selection.ts";
 import { readServerDefaults } from "../sync/server-defaults.ts";
 import { collationRisks } from "./core/collation-risks.ts";
+import { storageRisks } from "./core/storage-risks.ts";
 import { knownCollations, type RoutedSchema } from "./schema-defaults.ts";
 import type { Source } from "./source-facts.ts";
 
@@ -29,7 +30,10 @@ export async function serverRisks(
   for (const source of takesSequences(target) ? [] : sources) risks.push(...(await omittedSequences(source, signal)));
   const ofColumns = created.flatMap(({ columns }) => columns.flatMap(({ type }) => type.collation ?? []));
   const collations = [...ofColumns, ...schemas.map(({ collation }) => collation)];
-  return [...risks, ...collationRisks(collations, target.isTiDB ? "tidb" : target.flavor, await knownCollations(target, signal))];
+  const dialect = target.isTiDB ? "tidb" : target.flavor;
+  risks.push(...collationRisks(collations, dialect, await knownCollations(target, signal)));
+  // Within a family, a table is created by its own text.
+  return sources.every(({ connection }) => connection.flavor === dialect) ? risks : [...risks, ...storageRisks(created, dialect)];
 }
 
 async function omittedSequences({ subtask, connection }: Source, signal: AbortSignal): Promise<CodedError[]> {

@@ -192,6 +192,11 @@ export const commonErrors = {
       `source ${source} ignores the letter case of table and database names, but the target does not, so queries that spell them differently will fail there`,
     "Please use a target with `lower_case_table_names = 1`, or make sure that your application spells all names as the source lists them.",
   ),
+  storageDiffers: check(
+    26146,
+    (tables: string, change: string) => `the target stores ${tables} differently: ${change}`,
+    "Migrated rows are not changed by this. If you need compression, encryption or the like, please create the tables in the target with its own options.",
+  ),
   filterGap: check(
     26131,
     (table: string, gap: string) => `the filters may leave ${table} with other rows in the target than you intend: ${gap}`,
