@@ -16,12 +16,3 @@ test.each([
   });
   expect(await target.sql("SHOW TABLES FROM d")).toEqual([{ Tables_in_d: "t" }]);
 });
-
-test("a session whose clock is ahead renames a real table, although its name is taken again", async () => {
-  await using source = await startMariadb(world);
-  await using target = await startMariadb(world);
-  await check(source, target, {
-    copied: "CREATE TABLE t (id INT PRIMARY KEY); INSERT t VALUES (1)",
-    logged: "SET timestamp = UNIX_TIMESTAMP() + 3600; RENAME TABLE t TO u; CREATE TABLE t (a INT)",
-  });
-});

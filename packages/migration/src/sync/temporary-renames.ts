@@ -25,7 +25,7 @@ export async function realRenames(
   if (options.flavor !== "mariadb" || outline.what !== "rename table") return null;
   const renames = renamesOf(outline, event.schema);
   // Queried before reading the binlog, so that any later change appears there.
-  const present = await atSource(options, renames, event.timestamp, signal);
+  const present = await atSource(options, renames, signal);
   const temporary = certainlyTemporary(renames, present, event.timestamp);
   const real: Rename[] = [];
   for (const rename of renames) {
@@ -58,14 +58,12 @@ async function kindOf(
   return evidence.atEnd({ from: true, to: present.has(keyOfPlace(rename.to)) });
 }
 
-async function atSource({ source }: Options, renames: readonly Rename[], loggedSeconds: number, signal: AbortSignal): Promise<Present> {
+async function atSource({ source }: Options, renames: readonly Rename[], signal: AbortSignal): Promise<Present> {
   const places = renames.flatMap(({ from, to }) => [from, to]);
   const isOne = places.map(({ schema, name }) => `(TABLE_SCHEMA = ${quoteText(schema)} AND TABLE_NAME = ${quoteText(name)})`);
-  // InnoDB reports when a DDL last touched the table's files; the times of other engines outlive a rename. They say nothing about a
-  // statement whose session had set its clock ahead.
-  const isTelling = `ENGINE = 'InnoDB' AND UNIX_TIMESTAMP() >= ${loggedSeconds}`;
+  // InnoDB reports when a DDL last touched the table's files; the times of other engines outlive a rename.
   const { rows } = await (await source()).query(
-    `SELECT TABLE_SCHEMA, TABLE_NAME, IF(${isTelling}, UNIX_TIMESTAMP(CREATE_TIME), NULL) FROM information_schema.TABLES ` +
+    "SELECT TABLE_SCHEMA, TABLE_NAME, IF(ENGINE = 'InnoDB', UNIX_TIMESTAMP(CREATE_TIME), NULL) FROM information_schema.TABLES " +
       `WHERE TABLE_TYPE <> 'VIEW' AND (${isOne.join(" OR ")})`,
     signal,
   );
