@@ -31,11 +31,13 @@ export function defaultSqlFor(source: ColumnDefinition, target: ColumnDefinition
 /** What a NOT NULL column without a default gets outside strict mode. */
 function implicitValue(type: ColumnType): Value | undefined {
   const { name, decimals = 0, members } = type;
-  const { family } = typeFacts[name];
+  const { family, packed } = typeFacts[name];
   const fraction = decimals === 0 ? "" : `.${"0".repeat(decimals)}`;
   if (family === "integer" || family === "float" || family === "bit") return 0;
   if (family === "decimal") return `0${fraction}`;
   if (family === "text" || family === "bytes" || name === "set") return "";
+  if (family === "fixedBytes") return "\0".repeat(packed?.bytes ?? type.length ?? 1);
+  if (family === "json") return "null";
   if (name === "enum") return parsedValue(members?.[0] ?? "", type);
   if (family !== "temporal") return undefined;
   return name === "date" ? "0000-00-00" : `${name === "time" ? "" : "0000-00-00 "}00:00:00${fraction}`;
