@@ -142,11 +142,11 @@ test("a foreign key that follows a tool's old table is a difference", async () =
   expect(details(await warningsOf(config))).toEqual([expect.stringContaining("references `d`.`p` in the target instead of `d`.`_p_del`")]);
 });
 
-test("the index of a copied foreign key keeps its name when the key is added under another, which is a difference", async () => {
+test("the index of a copied foreign key keeps its name if the table is renamed before replication gets there, which is a difference", async () => {
   const key = "FOREIGN KEY (p) REFERENCES p (id)";
   const config = await prepare(source, target, {
     copied: `CREATE TABLE p (id INT PRIMARY KEY); CREATE TABLE t (p INT, CONSTRAINT f ${key})`,
-    logged: `ALTER TABLE t DROP FOREIGN KEY f; ALTER TABLE t ADD CONSTRAINT g ${key}`,
+    logged: `ALTER TABLE t DROP FOREIGN KEY f; ALTER TABLE t ADD CONSTRAINT g ${key}; RENAME TABLE t TO u`,
   });
   expect(details(await warningsOf(config))).toEqual([
     expect.stringMatching(/index g is only in the source.*index f is only in the target/),

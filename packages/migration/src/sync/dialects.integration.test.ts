@@ -8,8 +8,18 @@ import { asCodedError } from "../errors.ts";
 import { withNextStep } from "../next-step.ts";
 import { testSubtask } from "../testing/subtask.ts";
 import { betweenFamilies, cascade, conversion, fromMariadb, fromMysql, oneRow, withParent } from "./testing/dialect-histories.ts";
-import { catchUp, check, doubtsOf, dumpAndLoad, type History, prepare, reportedDifferences, warningsOf } from "./testing/history.ts";
-import { expectEqual, expectSameStructures, never, world } from "./testing/running-unit.ts";
+import {
+  catchUp,
+  check,
+  comparingRows,
+  doubtsOf,
+  dumpAndLoad,
+  type History,
+  prepare,
+  reportedDifferences,
+  warningsOf,
+} from "./testing/history.ts";
+import { comparedWarnings, expectEqual, expectSameStructures, never, start, synced, world } from "./testing/running-unit.ts";
 
 const servers = new AsyncDisposableStack();
 let mariadb10: DatabaseServer;
@@ -459,4 +469,27 @@ describe("the index that a copied foreign key has brought", () => {
     ] as const)
       expect(await reportedDifferences(source, target, { copied, logged }), source.version).toEqual([]);
   });
+});
+
+test("partitions that are chosen by another function are a difference", async () => {
+  const table = (name: string, by: string) => `CREATE TABLE ${name} (id INT, d DATE) PARTITION BY ${by};`;
+  const ranges = "(PARTITION p VALUES LESS THAN (9), PARTITION q VALUES LESS THAN MAXVALUE)";
+  const alike = table("u", `RANGE (YEAR(d) * 100 + MONTH(d)) SUBPARTITION BY HASH (TO_DAYS(d) % 7) SUBPARTITIONS 2 ${ranges}`);
+  const history = { prepared: table("t", "HASH (id DIV 10)"), copied: table("t", "HASH (id)") + alike, logged: "DO 0" };
+  expect(await reportedDifferences(mysql8, mariadb11, history)).toEqual([expect.stringMatching(/`t` .* partitioning function is/)]);
+});
+
+test("dates that a lenient OPTIMIZE changes only in MySQL are found", async () => {
+  const copied = "SET sql_mode = ''; CREATE TABLE t (id INT PRIMARY KEY, d DATE); INSERT t VALUES (1, '1980-00-00')";
+  const config = comparingRows(await prepare(mysql8, mariadb10, { copied, logged: "DO 0" }));
+  const running = start(config);
+  try {
+    await synced(running, config);
+    expect(await comparedWarnings(running)).toEqual([]);
+    await mysql8.sql("SET sql_mode = 'NO_ZERO_IN_DATE', old_alter_table = 1; OPTIMIZE TABLE d.t");
+    await synced(running, config);
+    expect(await comparedWarnings(running)).toMatchObject([{ code: 36174 }]);
+  } finally {
+    await running.kill();
+  }
 });

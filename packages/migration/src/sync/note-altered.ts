@@ -37,13 +37,20 @@ export async function noteAlteredTables(
       for (const { role, schema = event.schema, name } of outline.names) {
         const place = { schema, name };
         if (role !== "maintained" || !isDue(place)) continue;
-        if (outline.what === "repair" || (await isOptimizedByCopy(options, place, signal))) altered.add([place], true);
+        if (outline.what === "repair" || (await mayChangeByOptimize(options, logged, place, signal))) altered.add([place], true);
       }
   }
 }
 
-async function isOptimizedByCopy({ flavor, source }: DdlHandlerOptions, { schema, name }: PlaceName, signal: AbortSignal) {
+/** MySQL copies a table with a full-text index, and any with `old_alter_table`. That is not logged, and changes dates in lenient mode. */
+async function mayChangeByOptimize(
+  { flavor, source }: DdlHandlerOptions,
+  { sqlMode }: LoggedDdl,
+  { schema, name }: PlaceName,
+  signal: AbortSignal,
+) {
   if (flavor !== "mysql") return false;
+  if (!sqlMode.includes("STRICT_")) return true;
   const sql = `SELECT 1 FROM information_schema.STATISTICS
     WHERE TABLE_SCHEMA = ${textLiteral(schema)} AND TABLE_NAME = ${textLiteral(name)} AND INDEX_TYPE = 'FULLTEXT' LIMIT 1`;
   return (await (await source()).query(sql, signal)).rows.length > 0;

@@ -121,6 +121,9 @@ describe("structures", () => {
   test("what is in the target already is compared", () => {
     expect(targetProblems(plain, plain, target, [])).toEqual([]);
     expect(targetProblems(plain, null, target, [])).toEqual([]);
+    const text = (collation: string) => table(`CREATE TABLE t (s varchar(9) COLLATE utf8mb4_${collation})`);
+    expect(targetProblems(text("0900_ai_ci"), text("uca1400_nopad_ai_ci"), target, [])).toEqual([]);
+    expect(targetProblems(text("0900_ai_ci"), text("general_ci"), target, [])).toHaveLength(1);
     const narrow = table("CREATE TABLE t (id int NOT NULL, w int NOT NULL, KEY (id)) DEFAULT CHARSET=utf8mb4");
     expect(targetProblems(plain, narrow, target, []).map(({ severity, short_error }) => `${severity}: ${short_error}`)).toEqual([
       "warn: column `v` of `shop`.`t` is not in `shop`.`t`",

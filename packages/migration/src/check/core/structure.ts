@@ -7,6 +7,7 @@ import {
   isBytesType,
   isIntegerType,
   isTextType,
+  mapCollation,
   type TableDefinition,
   targetCreateTable,
 } from "@skein/mysql";
@@ -125,7 +126,7 @@ export function targetProblems(
       warn(
         `column \`${column.name}\`: charset ${column.type.charset ?? ""} of ${quoted(source)} is ${other.type.charset ?? ""} in ${name}`,
       );
-    } else if (textOf(column.type.collation) !== textOf(other.type.collation)) {
+    } else if (textOf(column.type.collation) !== textOf(other.type.collation) && !isNearest(column, other)) {
       warn(
         `column \`${column.name}\`: collation ${column.type.collation ?? ""} of ${quoted(source)} is ${other.type.collation ?? ""} in ${name}`,
       );
@@ -152,6 +153,11 @@ export function targetProblems(
     }
   }
   return problems;
+}
+
+/** Whether the target's collation is what the copy gives a column in the other family. */
+function isNearest({ type: own }: ColumnDefinition, { type: other }: ColumnDefinition): boolean {
+  return (["mysql", "mariadb"] as const).some((dialect) => mapCollation(own.collation ?? "", dialect).name === other.collation);
 }
 
 /** For two tables that go to one that the target lacks. Either may be the one that it is created from. */

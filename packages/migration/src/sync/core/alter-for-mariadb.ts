@@ -17,10 +17,11 @@ export function withNullDocuments(statement: DdlStatement): DdlStatement[] {
     if (change.kind !== "addColumn") return change;
     const { name, type, nullable, defaultSql, generated } = change.column;
     if (type.name !== "json" || nullable !== false || defaultSql !== undefined || generated !== undefined) return change;
-    drops.push({ kind: "alterColumnDefault", name });
+    // MariaDB insists on a default for a column that inserts cannot see.
+    if (change.column.invisible !== true) drops.push({ kind: "alterColumnDefault", name });
     return { ...change, column: { ...change.column, defaultSql: "('null')" } };
   });
-  if (drops.length === 0) return [statement];
+  if (drops.length === 0) return [{ ...statement, changes }];
   return [
     { ...statement, changes },
     { kind: "alterTable", table: statement.table, changes: drops },

@@ -85,6 +85,16 @@ export const fromMariadb: Record<string, History> = {
       ALTER TABLE t DROP PARTITION IF EXISTS z; ALTER TABLE t DROP PARTITION IF EXISTS P, z`,
   },
   "JSON NOT NULL for old rows": { copied: oneRow, logged: "ALTER TABLE t ADD j JSON NOT NULL", stopsWith: 36061 },
+  "partitions are listed without their keyword": {
+    copied: oneRow,
+    logged: `ALTER TABLE t PARTITION BY RANGE (id) (p VALUES LESS THAN (3),q VALUES LESS THAN (5));
+      CREATE TABLE u (a INT) PARTITION BY LIST (a) (p VALUES IN (1, 2), PARTITION q VALUES IN (3));
+      ALTER TABLE t DROP PARTITION IF EXISTS p; INSERT u VALUES (3)`,
+  },
+  "a partial row image omits a UUID that has no default": {
+    copied: "CREATE TABLE t (id INT PRIMARY KEY, u UUID NOT NULL, ip INET6 NOT NULL)",
+    logged: "SET sql_mode = '', binlog_row_image = MINIMAL; INSERT t (id) VALUES (1)",
+  },
   "a schema gets only a comment": { copied: oneRow, logged: "ALTER DATABASE d COMMENT 'x'" },
   "rows are numbered in the order of a UUID key": {
     copied: `CREATE TABLE t (u UUID PRIMARY KEY);
@@ -151,6 +161,11 @@ export const fromMariadb: Record<string, History> = {
 };
 
 export const fromMysql: Record<string, History> = {
+  "a partial row image omits a JSON document that has no default": {
+    copied: "CREATE TABLE t (id INT PRIMARY KEY, j JSON NOT NULL, b BINARY(2) NOT NULL)",
+    logged: "SET sql_mode = '', binlog_row_image = MINIMAL; INSERT t (id) VALUES (1)",
+  },
+  "an invisible JSON NOT NULL column is added": { copied: oneRow, logged: "ALTER TABLE t ADD j JSON NOT NULL INVISIBLE" },
   "text goes into a UUID and an INET6, also if it has the length of their stored form": {
     prepared: "CREATE TABLE t (u UUID PRIMARY KEY, ip INET6); CREATE TABLE k (u UUID, ip INET6)",
     copied: "CREATE TABLE t (u CHAR(36) PRIMARY KEY, ip VARCHAR(39)); CREATE TABLE k (u CHAR(36), ip VARCHAR(39))",

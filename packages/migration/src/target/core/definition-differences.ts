@@ -211,7 +211,7 @@ function expressionDifferences(source: TableDefinition, target: TableDefinition,
   return [...differences, ...missing.map((check) => `check ${check} is only in the source`)];
 }
 
-function expressionsOf({ columns, indexes }: TableDefinition, families: Families): Map<string, string> {
+function expressionsOf({ columns, indexes, partitioning = "" }: TableDefinition, families: Families): Map<string, string> {
   const expressions = new Map<string, string>();
   for (const column of columns) {
     if (column.generated !== undefined) expressions.set(`column ${column.name}: expression`, column.generated.expression);
@@ -220,7 +220,16 @@ function expressionsOf({ columns, indexes }: TableDefinition, families: Families
   for (const { name, parts } of indexes)
     for (const [at, { expression }] of parts.entries())
       if (expression !== undefined) expressions.set(`index ${name}: part ${at + 1}`, expression);
+  for (const [at, level] of partitionLevels(partitioning).entries()) {
+    const expression = /^\s*(?:RANGE|LIST|(?:LINEAR )?HASH)\s*\((.*)\)/is.exec(level)?.[1];
+    if (expression !== undefined) expressions.set(`table: ${at === 0 ? "" : "sub"}partitioning function`, expression);
+  }
   return expressions;
+}
+
+/** How partitions are chosen, and then subpartitions, without their list. */
+function partitionLevels(partitioning: string): string[] {
+  return partitioning.replace(/\(\s*PARTITION\s.*/is, "").split(/\bSUBPARTITION BY\b/i);
 }
 
 /** Between families, without those that stand for the type JSON. */
@@ -344,8 +353,7 @@ function partitioningText({ partitioning = "", columns }: TableDefinition, { sou
   if (/^\s*SYSTEM_TIME/i.test(partitioning)) return source === target ? "SYSTEM_TIME" : undefined;
   const method = /^\s*(?:LINEAR )?\w+/.exec(partitioning)?.[0];
   const names = partitionBounds(partitioning).map(({ name, bound }) => `${name} ${bound}`.trim());
-  const head = partitioning.replace(/\(\s*PARTITION\s.*/is, "");
-  const expressions = head.split(/\bSUBPARTITION BY\b/i).map((level) => /\((.*)\)/s.exec(level)?.[1] ?? "");
+  const expressions = partitionLevels(partitioning).map((level) => /\((.*)\)/s.exec(level)?.[1] ?? "");
   const inputs = expressions.map((text) => `(${columns.flatMap(({ name }) => (mentions(text, name) ? name : [])).join()})`);
   return method && [method.trim(), ...inputs, ...names, ...hashedPartitions(partitioning)].join(" ").toLowerCase();
 }

@@ -2,6 +2,7 @@
 import type { AlterChange, AlterTable, Position, TableOption } from "./ast.ts";
 import { parseColumn, parseDefault } from "./parse-column.ts";
 import { ifExists, ifNotExists, parseElement, parsePeriod, parseTableOption } from "./parse-table.ts";
+import { withPartitionWords } from "./partitions.ts";
 import type { TokenCursor } from "./token-cursor.ts";
 
 type Mutable<T> = { -readonly [K in keyof T]: T[K] };
@@ -79,7 +80,7 @@ function parseChange(cursor: TokenCursor): AlterChange[] {
       cursor.expect("BY");
       return [{ kind: "orderBy", text: orderByText(cursor) }];
     case "PARTITION":
-      if (cursor.eat("PARTITION", "BY")) return [{ kind: "partitionBy", text: cursor.textUntil() }];
+      if (cursor.eat("PARTITION", "BY")) return [{ kind: "partitionBy", text: withPartitionWords(cursor.textUntil()) }];
       break;
     case "REMOVE":
       cursor.take();
@@ -101,7 +102,7 @@ function parseChange(cursor: TokenCursor): AlterChange[] {
       if (cursor.atEnd()) return [{ kind: "reorganizePartition", names: [] }];
       const names = cursor.names("a partition name");
       cursor.expect("INTO");
-      return [{ kind: "reorganizePartition", names, text: `(${cursor.parenthesised("partitions")})` }];
+      return [{ kind: "reorganizePartition", names, text: withPartitionWords(`(${cursor.parenthesised("partitions")})`) }];
     }
     case "EXCHANGE": {
       cursor.take();
@@ -171,7 +172,7 @@ function parseAdd(cursor: TokenCursor): AlterChange[] {
       return [{ kind: "addPartition", text: `PARTITIONS ${cursor.integer("a number of partitions")}`, ...exists }];
     // MariaDB takes one definition without brackets.
     if (!cursor.at("(")) return [{ kind: "addPartition", text: `(${cursor.textUntil(",")})`, ...exists }];
-    return [{ kind: "addPartition", text: `(${cursor.parenthesised("partitions")})`, ...exists }];
+    return [{ kind: "addPartition", text: withPartitionWords(`(${cursor.parenthesised("partitions")})`), ...exists }];
   }
   if (cursor.eat("SYSTEM", "VERSIONING")) return [{ kind: "systemVersioning", action: "add" }];
   if (cursor.at("PERIOD", "FOR")) {

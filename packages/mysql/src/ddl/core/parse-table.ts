@@ -13,6 +13,7 @@ import type {
 } from "./ast.ts";
 import { tokenSql } from "./lexer.ts";
 import { parseCheckBody, parseColumn, parseReferences } from "./parse-column.ts";
+import { withPartitionWords } from "./partitions.ts";
 import type { TokenCursor } from "./token-cursor.ts";
 import { isUsualOrder } from "./written-order.ts";
 
@@ -310,7 +311,8 @@ export function parseCreateTable(cursor: TokenCursor, table: TableName, flags: {
     if (cursor.eat("WITH", "SYSTEM", "VERSIONING")) create.systemVersioning = true;
     // MySQL's binlog has it after the definition of CREATE TABLE … AS SELECT; rows follow as row events.
     else if (cursor.eat("START", "TRANSACTION")) cursor.skipped("CREATE TABLE with START TRANSACTION");
-    else if (cursor.eat("PARTITION", "BY")) create.partitioning = cursor.textUntil("AS", "SELECT", "IGNORE", "REPLACE", "WITH");
+    else if (cursor.eat("PARTITION", "BY"))
+      create.partitioning = withPartitionWords(cursor.textUntil("AS", "SELECT", "IGNORE", "REPLACE", "WITH"));
     else {
       const option = parseTableOption(cursor);
       if (option !== undefined) options.push(option);

@@ -73,6 +73,22 @@ export function changePartitions(text: string, change: PartitionChange): string 
   }
 }
 
+/** MariaDB lets a list leave out the word PARTITION before each name. */
+export function withPartitionWords(text: string): string {
+  const tokens = tokenize(text, { flavor: "mariadb" });
+  let depth = 0;
+  const starts = [0];
+  for (const [at, { kind, text: sign }] of tokens.entries()) {
+    if (kind !== "operator") continue;
+    depth += sign === "(" ? 1 : sign === ")" ? -1 : 0;
+    const [name, next] = [tokens[at + 1], tokens[at + 2]?.keyword];
+    const beginsItem = depth === 1 && (sign === "(" || sign === ",");
+    if (beginsItem && name !== undefined && name.keyword !== "PARTITION" && (next === "VALUES" || next === "DEFAULT"))
+      starts.push(name.start);
+  }
+  return starts.map((start, at) => text.slice(start, starts[at + 1])).join("PARTITION ");
+}
+
 /** Those that a PARTITION BY clause or a list of partitions names. */
 export function partitionNames(text: string): string[] {
   return parseClause(text).partitions.map(({ name }) => name);
