@@ -291,6 +291,7 @@ describe.each([
     ["a DATE", "INSERT INTO f VALUES ('never');", "only with a warning"],
     ["a TEXT CHARSET latin1", "/*M!999999\\- sandbox */\n-- Host\n/*!40101 SET NAMES utf8mb4 */;", "was loaded as latin1"],
     ["a TIMESTAMP NULL", "SET time_zone = '+09:00';\n-- Rows\nINSERT INTO f VALUES (NULL);", "were loaded as UTC"],
+    ["a TIMESTAMP NULL", "INSERT INTO f VALUES (NULL);", "names no time zone"],
     ["a INT); ALTER TABLE f ADD KEY (a", "-- No rows\n", "schema changes"],
     ["a INT", "", "d.f.sql is empty"],
   ])("of another tool raise a warning for (%s) with %j", async (columns, inserts, reason) => {

@@ -9,7 +9,16 @@ import type { Target } from "../target/target.ts";
 import type { Pace } from "../unit.ts";
 import { textOnlyColumns } from "./core/columns.ts";
 import { isOwnDump } from "./core/dump-files.ts";
-import { type Doubt, escapeDoubts, insertDoubts, listedColumns, resultDoubts, settingDoubts } from "./core/insert-doubts.ts";
+import {
+  type Doubt,
+  escapeDoubts,
+  insertDoubts,
+  listedColumns,
+  resultDoubts,
+  settingDoubts,
+  zoneDoubts,
+  zoneOf,
+} from "./core/insert-doubts.ts";
 import { rewriteInsert, SqlSplitter, withoutLeadingComments } from "./core/split-sql.ts";
 import { statementBytesMax } from "./dump-contents.ts";
 import { type LoadedDump, saveOffset } from "./loaded-dump.ts";
@@ -79,6 +88,8 @@ export async function loadFile(load: FileLoad, file: DataFile, table: LoadedTabl
     // Skein writes each value exactly, even one that its column holds only with a warning.
     warnings: isOwn,
   };
+  // If the file is half loaded, an earlier run has judged its head.
+  let zone = isOwn || begin > 0 ? "UTC" : null;
   let statements: string[] = [];
   let size = 0;
   const commit = async (offset: number) => {
@@ -110,10 +121,11 @@ export async function loadFile(load: FileLoad, file: DataFile, table: LoadedTabl
       const sql = rewriteInsert(text, rewrite);
       if (sql === null) {
         await warn(settingDoubts(text, table));
+        zone = zoneOf(text) ?? zone;
         if (isHarmless(text)) continue;
         throw dmErrors.loadRun([], new Error(`${file.name}: a statement before offset ${begin + endOffset} is not a supported INSERT`));
       }
-      await warn(doubtsOf(text));
+      await warn([...doubtsOf(text), ...zoneDoubts(zone, table)]);
       if (!isOwn) await warn(escapeDoubts(text, table));
       refuse?.(text);
       await load.pace?.(signal);

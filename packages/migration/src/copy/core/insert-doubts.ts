@@ -73,7 +73,7 @@ export function escapeDoubts(statement: ByteString, { schema, table }: FileTable
   return [];
 }
 
-/** For a SET statement of a data file. The loader writes in UTC, and passes text on as bytes. */
+/** For a SET statement of a data file. The loader passes text on as bytes. */
 export function settingDoubts(statement: ByteString, { schema, table, definition: { columns } }: FileTable): Doubt[] {
   const own = quoteTable(schema, table);
   const doubts: Doubt[] = [];
@@ -84,10 +84,17 @@ export function settingDoubts(statement: ByteString, { schema, table, definition
       key: `${own} charset`,
       reason: `is in ${names}, but the text of ${quoteIdentifier(other.name)} was loaded as ${other.type.charset}`,
     });
-  const zone = /\bTIME_ZONE\s*=\s*['"]([^'"]+)/i.exec(statement)?.[1] ?? "UTC";
-  if (!/^(?:UTC|[-+]0?0:00)$/i.test(zone) && columns.some(({ type }) => type.name === "timestamp"))
-    doubts.push({ key: `${own} zone`, reason: `is in the time zone ${zone}, but its TIMESTAMP values were loaded as UTC` });
   return doubts;
+}
+
+/** The time zone that a SET statement names; null if none. */
+export const zoneOf = (statement: ByteString): string | null => /\bTIME_ZONE\s*=\s*['"]([^'"]+)/i.exec(statement)?.[1] ?? null;
+
+/** The loader writes in UTC. A file that names no zone, as with `--skip-tz-utc`, is in that of the session that dumped it. */
+export function zoneDoubts(zone: string | null, { schema, table, definition: { columns } }: FileTable): Doubt[] {
+  if (/^(?:UTC|[-+]0?0:00)$/i.test(zone ?? "") || !columns.some(({ type }) => type.name === "timestamp")) return [];
+  const said = zone === null ? "names no time zone, so its" : `is in the time zone ${zone}, but its`;
+  return [{ key: `${quoteTable(schema, table)} zone`, reason: `${said} TIMESTAMP values were loaded as UTC` }];
 }
 
 /** What the target's answers show beyond what is `expected`. */
