@@ -84,6 +84,9 @@ export class ReadBack {
     const found = [];
     for (const place of names)
       found.push({ place, tracked: tracker.table(place.schema, place.name), there: await this.#fromTarget(place, signal) });
+    // A target may add this key by itself, if the account cannot turn that off.
+    if (found.some(({ tracked, there }) => tracked === undefined && there !== null && hasGeneratedKey(there)))
+      return this.#follow(followed);
     const mayDiffer =
       found.some(({ there }) => there !== null && there.foreignKeys.length + there.checks.length > 0) &&
       (names.some(({ schema, name }) => router.route(schema, name).table !== name) || hasOtherNames(before));
@@ -162,6 +165,8 @@ export function hasOtherNames(before: Before): boolean {
     ({ tracked, target }) => tracked !== undefined && target !== null && namesOf(tracked) !== namesOf(target),
   );
 }
+
+const hasGeneratedKey = ({ columns: [first] }: TableDefinition): boolean => first?.name === "my_row_id" && first.invisible === true;
 
 /** Whether values that fit one fit the other, and read the same. */
 function hasSameColumns(one: TableDefinition, other: TableDefinition): boolean {
