@@ -89,7 +89,7 @@ const builders: Record<ClientName, (world: World) => Promise<ClientProgram>> = {
     const compiler = await toolchain(world, "javac", "a Java development kit");
     const source = join(sources, "java", "Client.java");
     await once(world, "java-classes", source, () =>
-      build(world, "the program of Java", compiler, ["-cp", archives.join(":"), "-d", classes, source], "java"),
+      build(world, "the program of Java", compiler, ["-encoding", "UTF-8", "-cp", archives.join(":"), "-d", classes, source], "java"),
     );
     return { command: java, args: ["-Xmx256m", "-XX:TieredStopAtLevel=1", "-cp", [classes, ...archives].join(":"), "Client"] };
   },
