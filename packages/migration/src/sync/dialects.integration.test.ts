@@ -479,14 +479,18 @@ test("partitions that are chosen by another function are a difference", async ()
   expect(await reportedDifferences(mysql8, mariadb11, history)).toEqual([expect.stringMatching(/`t` .* partitioning function is/)]);
 });
 
-test("dates that a lenient OPTIMIZE changes only in MySQL are found", async () => {
-  const copied = "SET sql_mode = ''; CREATE TABLE t (id INT PRIMARY KEY, d DATE); INSERT t VALUES (1, '1980-00-00')";
+test.each([
+  ["InnoDB", "SET old_alter_table = 1; OPTIMIZE TABLE d.t"],
+  ["MyISAM", "CREATE INDEX i ON d.t (d)"],
+])("dates of %s that only MySQL changes are found after %s", async (engine, sql) => {
+  const copied = `CREATE TABLE t (id INT PRIMARY KEY, d DATE) ENGINE ${engine};
+    SET sql_mode = 'ALLOW_INVALID_DATES'; INSERT t VALUES (1, '2021-02-30')`;
   const config = comparingRows(await prepare(mysql8, mariadb10, { copied, logged: "DO 0" }));
   const running = start(config);
   try {
     await synced(running, config);
     expect(await comparedWarnings(running)).toEqual([]);
-    await mysql8.sql("SET sql_mode = 'NO_ZERO_IN_DATE', old_alter_table = 1; OPTIMIZE TABLE d.t");
+    await mysql8.sql(`SET sql_mode = ''; ${sql}`);
     await synced(running, config);
     expect(await comparedWarnings(running)).toMatchObject([{ code: 36174 }]);
   } finally {

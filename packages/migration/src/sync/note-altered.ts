@@ -1,7 +1,7 @@
 /** Tells the row guard which tables a statement may have left with other rows in the target. */
 import type { TrackedChange } from "@skein/mysql";
 import { textLiteral } from "../target/core/meta-tables.ts";
-import { rebuildsTable } from "./core/altered-tables.ts";
+import { isOftenCopied, rebuildsTable } from "./core/altered-tables.ts";
 import { concernedNames, type PlaceName } from "./core/written-statement.ts";
 import type { DdlHandlerOptions } from "./ddl-options.ts";
 import type { LoggedDdl } from "./logged-ddl.ts";
@@ -28,6 +28,10 @@ export async function noteAlteredTables(
       const isKnown = alter?.kind === "alterTable" && alteration !== undefined && last !== undefined;
       return altered.add(names, isKnown ? rebuildsTable(alter, alteration.before, last.table) : alter === undefined);
     }
+    case "create index":
+    case "drop index":
+      if (alteration !== undefined && isOftenCopied(alteration.before)) altered.add(names, true);
+      return;
     case "rename table":
       // Only the swap of an online schema change alters a table, and its tool has copied every row.
       return altered.add(names, alteration !== undefined);

@@ -2,10 +2,13 @@ import { type AlterTable, createSchemaTracker, parseCreateTable, parseStatement 
 import { expect, test } from "vitest";
 import { type AlteredTable, ComparisonQueue, rebuildsTable } from "./altered-tables.ts";
 
-function rebuilds(clauses: string): boolean {
+function rebuilds(clauses: string, engine = "InnoDB", keys = ""): boolean {
   const flavor = "mysql";
   const columns = "id INT PRIMARY KEY, v VARCHAR(10), e ENUM('a', 'b')";
-  const before = parseCreateTable(`CREATE TABLE t (${columns}) CHARSET utf8mb4 COLLATE utf8mb4_bin`, { flavor, schema: "d" });
+  const before = parseCreateTable(`CREATE TABLE t (${columns}${keys}) ENGINE ${engine} CHARSET utf8mb4 COLLATE utf8mb4_bin`, {
+    flavor,
+    schema: "d",
+  });
   const alter = parseStatement(`ALTER TABLE d.t ${clauses}`, { flavor }) as AlterTable;
   const tracker = createSchemaTracker({ flavor });
   tracker.setTable(before);
@@ -35,6 +38,18 @@ test.each([
   "MODIFY e ENUM('a', 'b', 'c')",
   "DROP v, ADD UNIQUE (e), COMMENT 'x'",
 ])("%s does not", (clauses) => expect(rebuilds(clauses)).toBe(false));
+
+test("MyISAM copies a table for a column or an index, but not for a default", () => {
+  expect(["ADD n INT", "ADD KEY (v)", "ALTER v SET DEFAULT 'x'"].map((clauses) => rebuilds(clauses, "MyISAM"))).toEqual([
+    true,
+    true,
+    false,
+  ]);
+});
+
+test("a full-text index makes InnoDB copy a table for a new column", () => {
+  expect(rebuilds("ADD n INT", "InnoDB", ", FULLTEXT (v)")).toBe(true);
+});
 
 const place = (name: string) => ({ schema: "d", name });
 

@@ -68,7 +68,15 @@ export class ComparisonQueue {
 
 /** False only for what both families do without copying the table. */
 export function rebuildsTable({ algorithm, ignore, changes }: AlterTable, before: TableDefinition, after: TableDefinition): boolean {
-  return algorithm === "COPY" || ignore === true || changes.some((change) => rebuilds(change, before, after));
+  if (algorithm === "COPY" || ignore === true) return true;
+  return changes.some(
+    (change) => rebuilds(change, before, after) || (isOftenCopied(before) && /^(?:add|drop)(?:Column|Index)$/.test(change.kind)),
+  );
+}
+
+/** Only InnoDB adds or drops a column or an index in place, and not always if the table has a full-text index. */
+export function isOftenCopied({ engine = "InnoDB", indexes }: TableDefinition): boolean {
+  return engine.toLowerCase() !== "innodb" || indexes.some(({ kind }) => kind === "fulltext");
 }
 
 function rebuilds(change: AlterChange, before: TableDefinition, after: TableDefinition): boolean {
