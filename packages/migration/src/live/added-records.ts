@@ -3,6 +3,7 @@
 import { quoteTable, quoteText } from "@skein/mysql";
 import { createCopyTables } from "../copy/copy-store.ts";
 import { dmErrors } from "../errors.ts";
+import { withAlteredTablesOf } from "../target/checkpoint-store.ts";
 import { metaTable, textLiteral, textOf } from "../target/core/meta-tables.ts";
 import type { Split } from "./core/scopes.ts";
 import { addedIdPrefix, type SavedScope } from "./saved-scopes.ts";
@@ -47,6 +48,7 @@ export async function handOverStatements(servers: Servers, split: Split, id: str
   const hasWarnings = (await rowsIfThere(target, `SELECT 1 FROM ${metaName(config, "row_warning")} LIMIT 0`, signal)) !== null;
   const others = ["copy_target", "onlineddl", ...(hasWarnings ? ["row_warning"] : [])].map(meta);
   return [
+    ...(await handOverComparisons(servers, id)),
     ...[...places].flatMap((place) =>
       byTable.flatMap((table) => [
         `DELETE FROM ${table} WHERE id = ${source} AND ${place}`,
@@ -59,4 +61,15 @@ export async function handOverStatements(servers: Servers, split: Split, id: str
     ...[...byTable, ...others].map((table) => `DELETE FROM ${table} WHERE id LIKE '${prefix}_%'`),
     `DELETE FROM ${meta("former_scope")} WHERE number IN (${former.map(({ number }) => number).join(", ")})`,
   ];
+}
+
+/** The added tables that were altered meanwhile are compared only once they have joined. */
+export async function handOverComparisons({ config, target, signal }: Servers, id: string): Promise<string[]> {
+  const sql = `SELECT id, CAST(table_info AS CHAR) FROM ${metaName(config, "syncer_checkpoint")} WHERE is_global = 1`;
+  const rows = (await rowsIfThere(target, sql, signal)) ?? [];
+  const factsOf = (wanted: string) => rows.find(([each]) => each === wanted)?.[1] ?? "null";
+  const facts = withAlteredTablesOf(factsOf(config.sourceId), factsOf(id));
+  if (facts === null) return [];
+  const table = metaTable(config.metaSchema, config.name, "syncer_checkpoint");
+  return [`UPDATE ${table} SET table_info = ${textLiteral(facts)} WHERE id = ${textLiteral(config.sourceId)} AND is_global = 1`];
 }

@@ -96,6 +96,13 @@ function storedPosition(position: Position | null = null): StoredPosition | unde
   return position === null ? undefined : [position.file, String(position.offset), position.gtidSet?.toString() ?? ""];
 }
 
+/** The `table_info` of a global row, with the tables that another such row has yet to compare. Null if that has none. */
+export function withAlteredTablesOf(own: string, other: string): string | null {
+  const [facts, more] = [own, other].map((text) => JSON.parse(text) as StoredFacts | null);
+  if (more?.alteredTables === undefined) return null;
+  return JSON.stringify({ ...facts, alteredTables: [...(facts?.alteredTables ?? []), ...more.alteredTables] });
+}
+
 /** `server`: the source at hand, to be kept with its positions. */
 export function createCheckpointStore(target: Target, flavor: "mysql" | "mariadb", server: string | null = null): CheckpointStore {
   const table = metaTable(target.metaSchema, target.task, "syncer_checkpoint");
