@@ -458,6 +458,7 @@ describe("the index that a copied foreign key has brought", () => {
   test.each([
     ["goes when another serves", "", "CREATE INDEX wide ON t (a, s)"],
     ["is renamed with a new key", "", `ALTER TABLE t DROP FOREIGN KEY k; ALTER TABLE t ADD CONSTRAINT k2 ${key}`],
+    ["is renamed with a new key that has no name", "", `ALTER TABLE t DROP FOREIGN KEY k; ALTER TABLE t ADD ${key}`],
     ["stays if it was named", "ADD KEY k (a),", `CREATE INDEX wide ON t (a, s); ALTER TABLE t ADD CONSTRAINT k2 ${key}`],
     ["waits for a statement that renames it", "ADD KEY k (a),", "CREATE INDEX wide ON t (a, s); ALTER TABLE t RENAME INDEX k TO n"],
   ])("%s", async (_name, index, logged) => {

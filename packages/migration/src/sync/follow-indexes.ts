@@ -20,8 +20,10 @@ export async function followReplacedIndexes(
     if (indexes.length === 0) continue;
     const { schema, name } = table;
     const present = await tables.present(schema, name, signal);
+    // Spares most tables the search of the binlog.
+    if (present === null || indexes.every((index) => replacementOf(index, table, present, []) === null)) continue;
     const fate = fateOf({ schema, name }, await pending.after(event.end, signal));
-    if (present === null || fate?.place.schema !== schema || fate.place.name !== name) continue;
+    if (fate?.place.schema !== schema || fate.place.name !== name) continue;
     const replacements = indexes.flatMap((index) => replacementOf(index, table, present, fate.alters) ?? []);
     if (replacements.length === 0) continue;
     await alterConstraints(target, router.route(schema, name), replacements, signal).catch((error: unknown) => {

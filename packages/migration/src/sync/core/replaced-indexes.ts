@@ -8,7 +8,7 @@ const isSame = (one: string, other: string) => one.toLowerCase() === other.toLow
 const has = (items: readonly { readonly name: string }[], name: string) => items.some((item) => isSame(item.name, name));
 const columnsOf = ({ parts }: IndexDefinition) => parts.map(({ column }) => `${column?.toLowerCase()},`).join("");
 
-/** The indexes that a statement may have replaced in the source. */
+/** The indexes that a statement may have replaced in the source. One without a foreign key may be the target's own. */
 export function replaceableIndexes(before: TableDefinition, after: TableDefinition): IndexDefinition[] {
   const added = after.indexes.filter(({ name }) => !has(before.indexes, name));
   const foreignKeys = after.foreignKeys.filter(({ name }) => !has(before.foreignKeys, name));
@@ -32,10 +32,14 @@ export function replacementOf(
 ): AlterChange | null {
   if (has(present.indexes, index.name) || later.some((statement) => mayRemove(statement, index))) return null;
   if (after.indexes.some((other) => serves(other, index))) return { kind: "dropIndex", name: index.name };
-  const successor = present.indexes.find((other) => columnsOf(other) === columnsOf(index) && has(after.foreignKeys, other.name));
-  return successor === undefined || has(after.indexes, successor.name)
-    ? null
-    : { kind: "renameIndex", from: index.name, to: successor.name };
+  const successor = present.indexes.find((other) => columnsOf(other) === columnsOf(index) && !has(after.indexes, other.name));
+  // That of a key without a name is named after its column, as one that a later statement adds may be.
+  if (successor === undefined || (!has(after.foreignKeys, successor.name) && later.some(changesIndexes))) return null;
+  return { kind: "renameIndex", from: index.name, to: successor.name };
+}
+
+function changesIndexes(statement: DdlStatement): boolean {
+  return statement.kind === "alterTable" ? statement.changes.some(({ kind }) => kind.endsWith("Index")) : statement.kind.endsWith("Index");
 }
 
 function mayRemove(statement: DdlStatement, { name, parts }: IndexDefinition): boolean {
