@@ -39,6 +39,7 @@ export interface RowGuardOptions {
   readonly altered: ComparisonQueue;
   readonly warnings: RowWarnings;
   readonly target: Target;
+  readonly isOtherFamily: boolean;
   readonly router: Router;
   readonly eventFilter: EventFilter;
   readonly tables: Pick<Tables, "isWanted" | "originOf">;
@@ -161,7 +162,11 @@ export class RowGuard {
       await this.#caughtUp(servers, signal);
       if (counts !== null && marks.every((mark) => this.#options.altered.isCurrent(mark))) await this.#reportCounts(id, counts, signal);
       this.#failures.delete(id);
-      return finding;
+      const { isOtherFamily, warnings } = this.#options;
+      const isUnseen = isRebuilt && !isWhole && !canBeSampled(table);
+      return isUnseen && isOtherFamily && warnings.get(comparedKey(id)) === null
+        ? dmErrors.rowsInDoubt([id, "each family has rewritten them by its own rules, and without a key they were only counted"])
+        : finding;
     } catch (error) {
       signal.throwIfAborted();
       const failures = (this.#failures.get(id) ?? 0) + 1;
