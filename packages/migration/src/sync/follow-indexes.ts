@@ -17,8 +17,9 @@ export async function followReplacedIndexes(
   const followed: TrackedChange[] = [];
   for (const { before, table } of changes.filter((change) => change.kind === "tableAltered")) {
     const indexes = replaceableIndexes(before, table);
-    if (indexes.length === 0) continue;
     const { schema, name } = table;
+    // The statement may have gone on to rename the table.
+    if (indexes.length === 0 || tracker.table(schema, name) === undefined) continue;
     const present = await tables.present(schema, name, signal);
     // Spares most tables the search of the binlog.
     if (present === null || indexes.every((index) => replacementOf(index, table, present, []) === null)) continue;
