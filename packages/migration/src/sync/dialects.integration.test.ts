@@ -498,9 +498,3 @@ test.each([
     await running.kill();
   }
 });
-
-test("a large table without a key is in doubt after each family has rewritten it", async () => {
-  const copied = "CREATE TABLE t SELECT CAST(seq AS SIGNED) n FROM seq_1_to_25000";
-  const warnings = await warningsOf(await prepare(mariadb10, mysql9, { copied, logged: "ALTER TABLE t MODIFY n DECIMAL(9)" }));
-  expect(warnings).toMatchObject([{ code: 36173, detail: expect.stringContaining("only counted") }]);
-});

@@ -39,7 +39,6 @@ export interface RowGuardOptions {
   readonly altered: ComparisonQueue;
   readonly warnings: RowWarnings;
   readonly target: Target;
-  readonly isOtherFamily: boolean;
   readonly router: Router;
   readonly eventFilter: EventFilter;
   readonly tables: Pick<Tables, "isWanted" | "originOf">;
@@ -162,11 +161,7 @@ export class RowGuard {
       await this.#caughtUp(servers, signal);
       if (counts !== null && marks.every((mark) => this.#options.altered.isCurrent(mark))) await this.#reportCounts(id, counts, signal);
       this.#failures.delete(id);
-      const { isOtherFamily, warnings } = this.#options;
-      const isUnseen = isRebuilt && !isWhole && !canBeSampled(table);
-      return isUnseen && isOtherFamily && warnings.get(comparedKey(id)) === null
-        ? dmErrors.rowsInDoubt([id, "each family has rewritten them by its own rules, and without a key they were only counted"])
-        : finding;
+      return finding;
     } catch (error) {
       signal.throwIfAborted();
       const failures = (this.#failures.get(id) ?? 0) + 1;
