@@ -163,7 +163,7 @@ export {
   withDefaultSchema,
   withRenameApart,
 } from "./ddl/core/statement-operations.ts";
-export { type BuildContext, buildTable, findColumn, isForeignKeyIndex } from "./ddl/core/table-builder.ts";
+export { type BuildContext, buildTable, findColumn, isForeignKeyIndex, sameName } from "./ddl/core/table-builder.ts";
 export {
   definitionToStatement,
   type TargetOptions,

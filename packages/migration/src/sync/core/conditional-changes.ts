@@ -20,10 +20,11 @@ export function withoutSkippedChanges(alter: AlterTable, before: TableDefinition
 
 /** Of several partitions, MariaDB drops those that exist, and adds none if one does. */
 function withKnownPartitions(change: Change, { partitioning = "" }: TableDefinition): Change[] {
+  if (change.kind !== "addPartition" && change.kind !== "dropPartition") return [change];
   const known = new Set(partitionNames(partitioning).map((name) => name.toLowerCase()));
   const isKnown = (name: string) => known.has(name.toLowerCase());
-  if (change.kind === "addPartition" && change.ifNotExists) return partitionNames(change.text).some(isKnown) ? [] : [change];
-  if (change.kind !== "dropPartition" || !change.ifExists || change.names.every(isKnown)) return [change];
+  if (change.kind === "addPartition") return change.ifNotExists && partitionNames(change.text).some(isKnown) ? [] : [change];
+  if (!change.ifExists || change.names.every(isKnown)) return [change];
   const names = change.names.filter(isKnown);
   return names.length === 0 ? [] : [{ ...change, names }];
 }

@@ -10,6 +10,7 @@ import {
   isForeignKeyIndex,
   isKeptAsBlob,
   isSameCondition,
+  sameName,
   type TableDefinition,
   type TableOption,
 } from "@skein/mysql";
@@ -41,7 +42,7 @@ function supersededIndexes({ changes }: AlterTable, { before, after, target }: A
   const isMentioned = (name: string) =>
     changes.some(
       (change) =>
-        (change.kind === "dropIndex" && isSame(change.name, name)) || (change.kind === "renameIndex" && isSame(change.from, name)),
+        (change.kind === "dropIndex" && sameName(change.name, name)) || (change.kind === "renameIndex" && sameName(change.from, name)),
     );
   if (changes.some(({ kind }) => kind === "dropColumn" || kind === "changeColumn" || kind === "renameColumn")) return [];
   const shapeOf = (index: IndexDefinition | undefined) => JSON.stringify([index?.kind, index?.parts]);
@@ -134,7 +135,7 @@ function withOneName(change: Extract<Change, { kind: "addForeignKey" }>, table: 
   const { indexName, ...key } = change.foreignKey;
   if (indexName === undefined) return [change];
   const isAdded = ({ name, columns }: TableDefinition["foreignKeys"][number]) =>
-    (name === key.name || name === indexName) && isSame(columns.join(), key.columns.join());
+    (name === key.name || name === indexName) && sameName(columns.join(), key.columns.join());
   const name = table.after.foreignKeys.findLast(isAdded)?.name ?? key.name;
   const index = name === (key.name ?? indexName) ? [] : implicitIndex(key.columns, table);
   return [...index, { ...change, foreignKey: name === undefined ? key : { ...key, name } }];
@@ -144,13 +145,13 @@ function withOneName(change: Extract<Change, { kind: "addForeignKey" }>, table: 
 function implicitIndex(columns: readonly string[], { before, after }: AlteredTable): Change[] {
   return after.indexes
     .filter(({ generated, name }) => generated === true && named(before.indexes, name) === undefined)
-    .filter(({ parts }) => isSame(parts.map(({ column }) => column).join(), columns.join()))
+    .filter(({ parts }) => sameName(parts.map(({ column }) => column).join(), columns.join()))
     .map(({ kind, name, parts }) => ({ kind: "addIndex", index: { kind, name, parts } }));
 }
 
 /** MySQL 8 ignores REFERENCES in a column definition. MariaDB and MySQL 9 create a foreign key. */
 function createdForeignKey(column: string, { changes }: AlterTable, { before, after }: AlteredTable): boolean {
-  const isOnColumn = ({ columns }: { readonly columns: readonly string[] }) => isSame(columns.join(), column);
+  const isOnColumn = ({ columns }: { readonly columns: readonly string[] }) => sameName(columns.join(), column);
   const added = after.foreignKeys.filter((key) => isOnColumn(key) && named(before.foreignKeys, key.name) === undefined);
   return added.length > changes.filter((change) => change.kind === "addForeignKey" && isOnColumn(change.foreignKey)).length;
 }
@@ -173,9 +174,5 @@ function effectOf({ columns, onDelete, onUpdate }: TableDefinition["foreignKeys"
 }
 
 function named<T extends { readonly name: string }>(items: readonly T[], name: string): T | undefined {
-  return items.find((item) => isSame(item.name, name));
-}
-
-function isSame(one: string, other: string): boolean {
-  return one.toLowerCase() === other.toLowerCase();
+  return items.find((item) => sameName(item.name, name));
 }

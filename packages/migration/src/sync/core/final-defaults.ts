@@ -1,5 +1,5 @@
 /** MariaDB lets an ALTER change the default of a column that it adds. MySQL looks only among the old columns. */
-import { type AlterTable, findColumn, type TableDefinition } from "@skein/mysql";
+import { type AlterTable, findColumn, sameName, type TableDefinition } from "@skein/mysql";
 
 type Change = AlterTable["changes"][number];
 
@@ -11,7 +11,7 @@ export function withFinalDefaults(alter: AlterTable, before: TableDefinition): A
   if (late.length === 0) return alter;
   const changes = alter.changes.flatMap((change): Change[] => {
     if (change.kind !== "addColumn") return late.some((one) => one === change) ? [] : [change];
-    const final = late.find(({ name }) => name.toLowerCase() === change.column.name.toLowerCase());
+    const final = late.find(({ name }) => sameName(name, change.column.name));
     if (final === undefined) return [change];
     const { defaultSql: _, ...column } = change.column;
     return [{ ...change, column: final.defaultSql === undefined ? column : { ...column, defaultSql: final.defaultSql } }];

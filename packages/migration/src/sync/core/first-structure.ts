@@ -45,8 +45,8 @@ export function firstStructure({
   if (!fitsLog(map, present.definition)) return there;
   const isOf = present.sinceSeconds < loggedSeconds && redefined.size === 0;
   if (isOf || there === null) return present.definition;
-  const typed = withPastTypes(isChanged ? withDoubtsOf(present.definition, there) : present.definition, there, redefined, map);
-  if (isAlike(withoutLaterMembers(present.definition, there, map), there)) return typed;
+  if (isAlike(withoutLaterMembers(present.definition, there, map), there))
+    return withPastTypes(isChanged ? withDoubtsOf(present.definition, there) : present.definition, there, redefined, map);
   return hasNames(map) ? there : null;
 }
 

@@ -2,10 +2,9 @@
  * A server silently removes the index that it made for a foreign key once another one serves. It does not print which indexes it made,
  * so in a copied table they are all named ones, which stay. The source's present table shows which of them went.
  */
-import { type AlterChange, type DdlStatement, type IndexDefinition, isForeignKeyIndex, type TableDefinition } from "@skein/mysql";
+import { type AlterChange, type DdlStatement, type IndexDefinition, isForeignKeyIndex, sameName, type TableDefinition } from "@skein/mysql";
 
-const isSame = (one: string, other: string) => one.toLowerCase() === other.toLowerCase();
-const has = (items: readonly { readonly name: string }[], name: string) => items.some((item) => isSame(item.name, name));
+const has = (items: readonly { readonly name: string }[], name: string) => items.some((item) => sameName(item.name, name));
 const columnsOf = ({ parts }: IndexDefinition) => parts.map(({ column }) => `${column?.toLowerCase()},`).join("");
 
 /** The indexes that a statement may have replaced in the source. One without a foreign key may be the target's own. */
@@ -43,12 +42,12 @@ function changesIndexes(statement: DdlStatement): boolean {
 }
 
 function mayRemove(statement: DdlStatement, { name, parts }: IndexDefinition): boolean {
-  if (statement.kind === "dropIndex") return isSame(statement.name, name);
+  if (statement.kind === "dropIndex") return sameName(statement.name, name);
   if (statement.kind !== "alterTable") return false;
   return statement.changes.some((change) => {
-    if (change.kind === "dropIndex" || change.kind === "dropConstraint") return isSame(change.name, name);
-    if (change.kind === "renameIndex") return isSame(change.from, name);
+    if (change.kind === "dropIndex" || change.kind === "dropConstraint") return sameName(change.name, name);
+    if (change.kind === "renameIndex") return sameName(change.from, name);
     const column = change.kind === "dropColumn" ? change.name : "from" in change ? change.from : null;
-    return column !== null && parts.some((part) => isSame(part.column ?? "", column));
+    return column !== null && parts.some((part) => sameName(part.column ?? "", column));
   });
 }
