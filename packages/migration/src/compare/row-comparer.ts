@@ -216,11 +216,16 @@ function imageOf(table: ComparedTable, row: TextRow): string {
   return JSON.stringify(row.map((value, at) => normalized(table, at, value)));
 }
 
-/** Whether comparing all its rows costs no more than a sample. */
-export async function isSmall(servers: Servers, { sources, target }: ComparedTable, signal: AbortSignal): Promise<boolean> {
+/** By default, whether comparing all its rows costs no more than a sample. */
+export async function isSmall(
+  servers: Servers,
+  { sources, target }: ComparedTable,
+  signal: AbortSignal,
+  rowsMax = sampleRows,
+): Promise<boolean> {
   for (const { server, sql } of [target, ...sources]) {
     try {
-      if ((await servers.at(server).pool.query(`SELECT 1 FROM ${sql} LIMIT 1 OFFSET ${sampleRows}`, signal)).rows.length > 0) return false;
+      if ((await servers.at(server).pool.query(`SELECT 1 FROM ${sql} LIMIT 1 OFFSET ${rowsMax}`, signal)).rows.length > 0) return false;
     } catch (error) {
       // The statement that took it away is still to be replicated.
       if (isStructureChange(error)) return false;

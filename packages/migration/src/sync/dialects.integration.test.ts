@@ -498,3 +498,21 @@ test.each([
     await running.kill();
   }
 });
+
+test("a large table without a key is in doubt after each family has rewritten it", async () => {
+  const copied = "CREATE TABLE t SELECT CAST(seq AS SIGNED) n FROM seq_1_to_200001";
+  const warnings = await warningsOf(await prepare(mariadb10, mysql9, { copied, logged: "ALTER TABLE t MODIFY n DECIMAL(9)" }));
+  expect(warnings).toMatchObject([{ code: 36173, detail: expect.stringContaining("only counted") }]);
+});
+
+test.each([
+  ["2021-02-28", []],
+  ["2021-02-30", [36174]],
+])("a table without a key that is too large for a sample is compared whole after an ALTER copies %s", async (date, codes) => {
+  const copied = `CREATE TABLE t (n INT, d DATE); INSERT t SELECT seq, NULL FROM seq_1_to_25000;
+    SET sql_mode = 'ALLOW_INVALID_DATES'; INSERT t VALUES (0, '${date}')`;
+  const warnings = await warningsOf(
+    await prepare(mariadb10, mysql9, { copied, logged: "SET sql_mode = ''; ALTER TABLE t MODIFY n BIGINT" }),
+  );
+  expect(warnings.map(({ code }) => code)).toEqual(codes);
+});

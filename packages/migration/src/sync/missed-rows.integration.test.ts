@@ -15,6 +15,8 @@ beforeAll(async () => {
 });
 afterAll(() => servers.disposeAsync());
 
+const hugeTable = `${largeTable("id INT, v INT")}${"; INSERT t SELECT 0, v FROM t".repeat(3)}`;
+
 describe.each([
   ["to MySQL", () => [mariadb, mysql] as const],
   ["to MariaDB", () => [mysql, mariadb] as const],
@@ -26,12 +28,21 @@ describe.each([
   };
 
   test.each([
-    ["UPDATE t SET v = 1 WHERE id = 22000", [36173]],
-    ["DELETE FROM t WHERE id = 22000", [36173, 36188]],
-    ["UPDATE t SET v = 1 WHERE id BETWEEN 22000 AND 22100", [36173, 36188]],
-  ])("without a key, %s warns only if it misses a row", async (logged, codes) => {
-    expect(await codesAfter("id INT, v INT", "DO 0", logged)).toEqual([]);
-    expect(await codesAfter("id INT, v INT", "UPDATE d.t SET v = 9 WHERE id = 22000", logged)).toEqual(codes);
+    "UPDATE t SET v = 1 WHERE id = 22000",
+    "DELETE FROM t WHERE id = 22000",
+    "UPDATE t SET v = 1 WHERE id BETWEEN 22000 AND 22100",
+  ])("without a key, %s has the whole table compared only if it misses a row", async (logged) => {
+    expect(await codesAfter("id INT, v INT", "UPDATE d.t SET v = 9 WHERE id = 23000", logged)).toEqual([]);
+    expect(await codesAfter("id INT, v INT", "UPDATE d.t SET v = 9 WHERE id = 22000", logged)).toEqual([36174]);
+  });
+
+  test("a missed row leaves its warning if the table has no key and is too large to be compared", async () => {
+    const config = await prepare(...pair(), { copied: hugeTable, logged: "DELETE FROM t WHERE id = 22000" });
+    await pair()[1].sql("UPDATE d.t SET v = 9 WHERE id = 22000");
+    expect(await warningsOf(config)).toMatchObject([
+      { code: 36173, detail: expect.stringContaining("did not find its row") },
+      { code: 36188 },
+    ]);
   });
 
   test.each([
@@ -62,7 +73,7 @@ describe.each([
   });
 
   test("a start in safe mode before changes to a table without a key is reported, unless its rows are found equal", async () => {
-    const copied = `${largeTable("id INT, v INT")}; CREATE TABLE small (a INT)`;
+    const copied = `${hugeTable}; CREATE TABLE small (a INT)`;
     const config = await prepare(...pair(), { copied, logged: "INSERT t VALUES (1, 1); INSERT small VALUES (1)" });
     const warnings = await warningsOf({ ...config, syncer: { ...config.syncer, safeMode: true } });
     expect(warnings).toMatchObject([{ detail: expect.stringMatching(/`t`.*applied twice/) }]);

@@ -39,6 +39,7 @@ export interface RowGuardOptions {
   readonly altered: ComparisonQueue;
   readonly warnings: RowWarnings;
   readonly target: Target;
+  readonly isOtherFamily: boolean;
   readonly router: Router;
   readonly eventFilter: EventFilter;
   readonly tables: Pick<Tables, "isWanted" | "originOf">;
@@ -67,6 +68,8 @@ const stretchMs = 1000;
 const passPauseFactor = 25;
 const passPauseMsMin = 60_000;
 const passPauseMsMax = 86_400_000;
+/** Without a key there are no ranges. This many rows are read in about a second. */
+const oneStatementRowsMax = 200_000;
 const pollMs = 200;
 const appliedPollMs = 20;
 const retryMs = 5000;
@@ -151,7 +154,9 @@ export class RowGuard {
     if (table === null) return "unknown";
     try {
       const isRebuilt = marks.some((mark) => mark.isRebuilt);
-      const isWhole = (table.hasShortRanges && isRebuilt) || (await isSmall(servers, table, signal));
+      const isOneStatement = isRebuilt && !canBeSampled(table);
+      const isWhole =
+        (table.hasShortRanges && isRebuilt) || (await isSmall(servers, table, signal, isOneStatement ? oneStatementRowsMax : undefined));
       const sample = isWhole ? undefined : isRebuilt ? new SampleWindow({ hasAllKeys: true }) : this.#turnsOf(id).window;
       const sharesTarget = await mayHaveOthersRows(this.#options, pairing, signal);
       // One statement over a large table would keep the source's schema changes waiting, and every query behind them.
@@ -161,7 +166,7 @@ export class RowGuard {
       await this.#caughtUp(servers, signal);
       if (counts !== null && marks.every((mark) => this.#options.altered.isCurrent(mark))) await this.#reportCounts(id, counts, signal);
       this.#failures.delete(id);
-      return finding;
+      return isOneStatement && !isWhole ? this.#onlyCounted(id) : finding;
     } catch (error) {
       signal.throwIfAborted();
       const failures = (this.#failures.get(id) ?? 0) + 1;
@@ -170,6 +175,13 @@ export class RowGuard {
       this.#failures.delete(id);
       return dmErrors.rowsInDoubt([id, "they could not be compared"], error);
     }
+  }
+
+  /** A missed row also has its table compared whole, and brings a warning of its own. */
+  #onlyCounted(id: string): Finding {
+    const { isOtherFamily, warnings } = this.#options;
+    if (!isOtherFamily || [comparedKey(id), surplusKey(id)].some((key) => warnings.get(key) !== null)) return "unknown";
+    return dmErrors.rowsInDoubt([id, "each family has rewritten them by its own rules, and without a key they were only counted"]);
   }
 
   async #compare(

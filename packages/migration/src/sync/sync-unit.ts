@@ -477,7 +477,8 @@ class Syncer implements SyncUnit {
     const replication = { tracked, target, foldName, router, filter, tables, filterRisks, hasApplied, isSharded: shards !== null };
     const { subtasks, pace } = this.#options;
     const watched = { world, log, config, subtasks, warnings, target, router, eventFilter, tables, hasApplied, pace };
-    const rowGuard = altered === null ? null : new RowGuard({ ...watched, altered }, this.#rowGuard);
+    const rowGuard =
+      altered === null ? null : new RowGuard({ ...watched, altered, isOtherFamily: flavor !== target.flavor }, this.#rowGuard);
     this.#rowGuard = rowGuard;
     const guards = [
       async (s: AbortSignal) => {
