@@ -6,7 +6,7 @@ import { listTables } from "../copy/source.ts";
 import { dmErrors } from "../errors.ts";
 import { selectionOf } from "../filter/core/table-selection.ts";
 import { readServerDefaults } from "../sync/server-defaults.ts";
-import { collationRisks } from "./core/collation-risks.ts";
+import { collationRisks, collationsOf } from "./core/collation-risks.ts";
 import { storageRisks } from "./core/storage-risks.ts";
 import { knownCollations, type RoutedSchema } from "./schema-defaults.ts";
 import type { Source } from "./source-facts.ts";
@@ -28,8 +28,7 @@ export async function serverRisks(
   for (const { subtask, connection } of (await ignoresCase(target)) ? [] : sources)
     if (await ignoresCase(connection)) risks.push(dmErrors.caseSensitiveTarget([subtask.sourceId]));
   for (const source of takesSequences(target) ? [] : sources) risks.push(...(await omittedSequences(source, signal)));
-  const ofColumns = created.flatMap(({ columns }) => columns.flatMap(({ type }) => type.collation ?? []));
-  const collations = [...ofColumns, ...schemas.map(({ collation }) => collation)];
+  const collations = [...created.flatMap(collationsOf), ...schemas.map(({ collation }) => collation)];
   const dialect = target.isTiDB ? "tidb" : target.flavor;
   risks.push(...collationRisks(collations, dialect, await knownCollations(target, signal)));
   // Within a family, a table is created by its own text.

@@ -516,3 +516,18 @@ test.each([
   );
   expect(warnings.map(({ code }) => code)).toEqual(codes);
 });
+
+test.each([
+  ["CREATE TABLE n (v INT) PAGE_COMPRESSED = 1", 26146, "`d`.`n` differently: table option PAGE_COMPRESSED is left out"],
+  ["ALTER TABLE t ENGINE = Aria", 26146, "`d`.`t` differently: storage engine Aria becomes InnoDB"],
+  ["ALTER DATABASE d COMMENT 'shop'", 26146, "`d` differently: the comment of the schema is left out"],
+  ["ALTER TABLE t ADD s VARCHAR(9) COLLATE utf8mb4_uca1400_as_cs", 26144, "utf8mb4_uca1400_as_cs gets utf8mb4_0900_as_cs"],
+  ["ALTER DATABASE d COLLATE utf8mb4_uca1400_as_ci", 26144, "utf8mb4_uca1400_as_ci gets utf8mb4_0900_as_ci"],
+])("what MySQL lacks for %s is in the status, since no precheck saw it", async (logged, code, detail) => {
+  const warnings = await warningsOf(await prepare(mariadb11, mysql9, { copied: "CREATE TABLE t (id INT)", logged }));
+  expect(warnings).toMatchObject([{ code, detail: expect.stringContaining(detail) }]);
+});
+
+test("a new table with the collation of its schema does not repeat the precheck's warning", async () => {
+  expect(await warningsOf(await prepare(mariadb11, mysql9, { copied: "DO 0", logged: "CREATE TABLE t (s TEXT)" }))).toEqual([]);
+});

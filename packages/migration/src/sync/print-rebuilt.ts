@@ -6,9 +6,13 @@ import {
   type DdlStatement,
   printStatement,
   type QueryEvent,
+  quoteIdentifier,
+  quoteTable,
   statementSchema,
+  statementTables,
   targetCreateTable,
 } from "@skein/mysql";
+import { dmErrors } from "../errors.ts";
 import { withRoutedKeys } from "../filter/core/router.ts";
 import { excerpt } from "./core/excerpt.ts";
 import { type DdlHandlerOptions } from "./ddl-options.ts";
@@ -25,9 +29,13 @@ export function printRebuilt(
   event: QueryEvent,
   isSpelledOut: boolean,
 ): string {
-  const { dialect, tracker, router, log, flavor, spellOut, sourceVersion, target } = options;
-  const note = (text: string) => log.warn("the statement differs in the target", { note: text, sql: excerpt(event.sql) });
-  const printing = { dialect, collations: target.collations };
+  const { dialect, tracker, router, log, flavor, spellOut, sourceVersion, target, definitions } = options;
+  const note = (text: string, isStorage = false) => {
+    log.warn("the statement differs in the target", { note: text, sql: excerpt(event.sql) });
+    // No precheck has seen the statement, and the comparison of definitions expects the translation.
+    if (isStorage) definitions.warnOfRows(text, () => dmErrors.storageDiffers([subjectOf(statement, event), text]));
+  };
+  const printing = { dialect, collations: target.collations, note };
   const isOtherServer = dialect !== flavor || sourceVersion !== commentVersion(target.serverVersion);
   if (spellOut || isSpelledOut || isOtherServer || event.explicitDefaultsForTimestamp === false) {
     const isPlain = statement.kind === "createTable" && routed.kind === "createTable" && statement.asSelect === undefined;
@@ -42,22 +50,27 @@ export function printRebuilt(
           name: routed.table.name,
         };
         const nextNumber = isPlain ? statement.options?.find(({ name }) => name === "AUTO_INCREMENT") : undefined;
-        const { sql, notes } = targetCreateTable(table, {
+        return targetCreateTable(table, {
           ...printing,
           ifNotExists: statement.ifNotExists === true,
           ...(nextNumber === undefined ? {} : { nextNumber }),
-        });
-        for (const text of notes) note(text);
-        return sql;
+        }).sql;
       }
     }
   }
   if (routed.kind === "createDatabase" || (routed.kind === "alterDatabase" && setsCharset(routed))) {
     const schema = tracker.schema(statementSchema(statement) ?? event.schema);
     const spelled = { ...routed.options, ...(schema === undefined ? {} : { charset: schema.charset, collation: schema.collation }) };
-    return printStatement({ ...routed, options: spelled }, { ...printing, note });
+    return printStatement({ ...routed, options: spelled }, printing);
   }
-  return printStatement(routed, { ...printing, note });
+  return printStatement(routed, printing);
+}
+
+function subjectOf(statement: DdlStatement, event: QueryEvent): string {
+  const [table] = statementTables(statement);
+  return table === undefined
+    ? quoteIdentifier(statementSchema(statement) ?? event.schema)
+    : quoteTable(table.schema ?? event.schema, table.name);
 }
 
 /** Whether the statement alone determines the defaults of its schema. */

@@ -21,6 +21,7 @@ import {
   type TrackedChange,
   withRenameApart,
 } from "@skein/mysql";
+import { collationRisks, newCollations } from "../check/core/collation-risks.ts";
 import { dmErrors } from "../errors.ts";
 import { isSystemSchema } from "../filter/core/table-filter.ts";
 import { retiredBy } from "../shard/core/change.ts";
@@ -284,12 +285,19 @@ export class RebuiltDdl {
     const options = { ...this.#options, dialect: this.#dialect };
     const adapted = await adaptRebuilt(options, routed, before, tables.constraintsCopiedAfter(place.schema, event.end), signal);
     const skipped = await executeRebuilt(options, adapted, printRebuilt(options, statement, adapted, event, isSpelledOut), event, signal);
+    if (statement.kind !== "alterDatabase" || setsCharset(statement)) this.#warnOfCollations(changes);
     if (database !== undefined) this.#options.charsets.follow(database, setsCharset(statement) ? (tracker.schema(database) ?? null) : null);
     tables.forget();
     if (skipped.length > 0) await checkSkipped(this.#options, skipped, names, event, signal);
     await this.#checkNumbers(statement, before, names[0], signal);
     log.info("DDL is applied", { sql: excerpt(event.sql), target: target.flavor });
     return { ...nothingDone, changes, executed: 1 };
+  }
+
+  #warnOfCollations(changes: readonly TrackedChange[]): void {
+    const { tracker, target, definitions } = this.#options;
+    const collations = changes.flatMap((change) => newCollations(change, (schema) => tracker.schema(schema)?.collation));
+    for (const risk of collationRisks(collations, this.#dialect, target.collations)) definitions.warnOfRows(risk.detail, () => risk);
   }
 
   /** The filters must pass both the rename and the drop that stands for it. */

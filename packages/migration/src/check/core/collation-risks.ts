@@ -1,14 +1,24 @@
 /** Collations that the target lacks, and replaces by one that does not behave the same. */
 import type { CodedError } from "@skein/base";
-import { canonicalCollation, type DdlDialect, mapCollation } from "@skein/mysql";
+import { canonicalCollation, type DdlDialect, mapCollation, type TableDefinition, type TrackedChange } from "@skein/mysql";
 import { dmErrors } from "../../errors.ts";
 
 /** One warning per collation, however many columns have it. `known` are those of a TiDB target. */
-export function collationRisks(collations: Iterable<string>, dialect: DdlDialect, known: ReadonlySet<string>): CodedError[] {
+export function collationRisks(collations: Iterable<string>, dialect: DdlDialect, known?: ReadonlySet<string>): CodedError[] {
   return [...new Set(collations)].flatMap((own) => {
     const other = canonicalCollation(mapCollation(own, dialect, known).name);
     return own === other || isEquivalent(own, other) ? [] : dmErrors.nearestCollation([own, other]);
   });
+}
+
+export const collationsOf = ({ columns }: TableDefinition): string[] => columns.flatMap(({ type }) => type.collation ?? []);
+
+/** Those that a replicated statement brings. A schema's own was named by the prechecks, or when the schema got it. */
+export function newCollations(change: TrackedChange, ofSchema: (schema: string) => string | undefined): string[] {
+  if (change.kind === "schemaCreated" || change.kind === "schemaAltered") return [change.schema.collation];
+  if (change.kind !== "tableCreated" && change.kind !== "tableAltered") return [];
+  const named = [ofSchema(change.table.schema), ...(change.kind === "tableAltered" ? collationsOf(change.before) : [])];
+  return collationsOf(change.table).filter((collation) => !named.includes(collation));
 }
 
 /** MySQL's newest collations count trailing spaces, like those that MariaDB calls `nopad`. */

@@ -3,9 +3,6 @@ import type { CodedError } from "@skein/base";
 import { type DdlDialect, ddlErrors, quoteTable, type TableDefinition, targetCreateTable } from "@skein/mysql";
 import { dmErrors } from "../../errors.ts";
 
-/** Whatever else a translation changes has a warning of its own. */
-const aboutStorage = /^(?:storage engine|table option|attribute|index option|vector index) /;
-
 /** One warning per change, however many tables have it. */
 export function storageRisks(tables: readonly TableDefinition[], dialect: DdlDialect): CodedError[] {
   const changes = tables.flatMap((table) => notesOf(table, dialect).map((note) => ({ note, name: quoteTable(table.schema, table.name) })));
@@ -14,9 +11,15 @@ export function storageRisks(tables: readonly TableDefinition[], dialect: DdlDia
   );
 }
 
+/** Whatever else a translation changes has a warning of its own. */
 function notesOf(table: TableDefinition, dialect: DdlDialect): string[] {
+  const notes: string[] = [];
+  const note = (text: string, isStorage = false) => {
+    if (isStorage) notes.push(text);
+  };
   try {
-    return targetCreateTable(table, { dialect }).notes.filter((note) => aboutStorage.test(note));
+    targetCreateTable(table, { dialect, note });
+    return notes;
   } catch (error) {
     // The precheck fails for that table.
     if (ddlErrors.noEqual.is(error)) return [];

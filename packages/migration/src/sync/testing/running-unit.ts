@@ -53,7 +53,7 @@ export async function synced(running: Running, config: SubtaskConfig): Promise<v
   while (!hasStarted(running))
     await Promise.race([world.clock.sleep(10), running.ended.then(({ error }) => Promise.reject(error as Error))]);
   await using source = await openConnection(world, endpointOf(config.from), { mode: "text" });
-  await source.execute("CREATE DATABASE IF NOT EXISTS skein_mark");
+  await source.execute("CREATE DATABASE IF NOT EXISTS skein_mark CHARSET ascii");
   await source.execute("CREATE TABLE IF NOT EXISTS skein_mark.mark (id INT PRIMARY KEY, n BIGINT)");
   const mark = String(world.clock.nowMs());
   await source.execute(`REPLACE INTO skein_mark.mark VALUES (1, ${mark})`);

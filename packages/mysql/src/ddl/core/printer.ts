@@ -31,8 +31,8 @@ export interface PrintOptions {
   readonly dialect: DdlDialect;
   /** Collations that the target has, whatever its dialect. */
   readonly collations?: ReadonlySet<string> | undefined;
-  /** Receives what differs in the target, one sentence each. */
-  readonly note?: (text: string) => void;
+  /** Receives what differs in the target, one sentence each. `isStorage`: it concerns an engine or option, and no value. */
+  readonly note?: (text: string, isStorage?: boolean) => void;
 }
 
 /** Empty when all that the statement would do was left out: there is nothing to run. */
@@ -85,7 +85,7 @@ const tidbOptions = new Set(["CHARACTER SET", "COLLATE", "COMMENT", "AUTO_INCREM
 class Printer {
   readonly #dialect: DdlDialect;
   readonly #collations: ReadonlySet<string> | undefined;
-  readonly #note: (text: string) => void;
+  readonly #note: (text: string, isStorage?: boolean) => void;
   /** MySQL has no IF [NOT] EXISTS inside ALTER TABLE, nor for indexes. */
   readonly #conditional: boolean;
 
@@ -177,11 +177,11 @@ class Printer {
     if (options.collation !== undefined) text += ` COLLATE ${this.#collation(options.collation)}`;
     if (options.comment !== undefined) {
       if (this.#dialect === "mariadb") text += ` COMMENT ${stringSql(options.comment)}`;
-      else this.#note("the comment of the schema is left out");
+      else this.#note("the comment of the schema is left out", true);
     }
     for (const other of options.other ?? []) {
       if (this.#dialect === "mysql") text += ` ${other}`;
-      else this.#note(`${other} of the schema is left out`);
+      else this.#note(`${other} of the schema is left out`, !/'N'$/i.test(other));
     }
     return text;
   }
@@ -247,7 +247,7 @@ class Printer {
       case "ENGINE": {
         const known = this.#dialect === "mariadb" ? !mariadbEngines.test(value) : mysqlEngines.test(value);
         if (known) return `ENGINE=${/^\w+$/.test(value) ? value : quote(value)}`;
-        this.#note(`storage engine ${value} becomes InnoDB`);
+        this.#note(`storage engine ${value} becomes InnoDB`, true);
         return "ENGINE=InnoDB";
       }
       default:
@@ -256,7 +256,7 @@ class Printer {
   }
 
   #leaveOut(option: TableOption): undefined {
-    this.#note(`table option ${option.name} is left out`);
+    this.#note(`table option ${option.name} is left out`, true);
     return undefined;
   }
 
@@ -324,7 +324,7 @@ class Printer {
   #attribute(attribute: string, column: string): string {
     const ofMysql = /^(?:COLUMN_FORMAT|STORAGE|NOT SECONDARY|ENGINE_ATTRIBUTE|SECONDARY_ENGINE_ATTRIBUTE)/.test(attribute);
     if (this.#dialect === (ofMysql ? "mysql" : "mariadb")) return ` ${attribute}`;
-    this.#note(`attribute ${attribute} of column ${column} is left out`);
+    this.#note(`attribute ${attribute} of column ${column} is left out`, true);
     return "";
   }
 
@@ -374,7 +374,7 @@ class Printer {
     for (const option of index.options ?? []) {
       const ofMariadb = /^(?:M|DISTANCE|CLUSTERING)=/i.test(option);
       const ofMysql = /^WITH PARSER `?(?:ngram|mecab)\b/i.test(option);
-      if (this.#dialect === "mariadb" ? ofMysql : ofMariadb) this.#note(`index option ${option} is left out`);
+      if (this.#dialect === "mariadb" ? ofMysql : ofMariadb) this.#note(`index option ${option} is left out`, true);
       else text += ` ${option}`;
     }
     if (index.comment !== undefined) text += ` COMMENT ${stringSql(index.comment)}`;
@@ -384,7 +384,7 @@ class Printer {
 
   #index(index: IndexSpec, constraintName?: string, exists = ""): string | undefined {
     if (index.kind === "vector" && this.#dialect !== "mariadb") {
-      this.#note(`vector index ${index.name ?? ""} is left out`);
+      this.#note(`vector index ${index.name ?? ""} is left out`, true);
       return undefined;
     }
     if (index.kind === "spatial" && this.#dialect === "tidb") this.#refuse("a SPATIAL index");

@@ -19,7 +19,7 @@ export interface TargetTable {
   readonly notes: readonly string[];
 }
 
-export interface TargetOptions extends Omit<PrintOptions, "note"> {
+export interface TargetOptions extends PrintOptions {
   /** The target's version, as in versioned comments (101100). Default: newer than all known. */
   readonly version?: number;
   /** Default: true. */
@@ -53,14 +53,12 @@ function translate(table: TableDefinition, options: TargetOptions): TargetTable 
   const statement = definitionToStatement(table);
   const tableOptions = [...(statement.options ?? []), ...(options.nextNumber === undefined ? [] : [options.nextNumber])];
   const withExists: CreateTable = { ...statement, options: tableOptions, ...(options.ifNotExists === false ? {} : { ifNotExists: true }) };
-  const sql = printStatement(
-    forTarget(withExists, table, options.dialect, (text) => notes.add(text)),
-    {
-      dialect: options.dialect,
-      collations: options.collations,
-      note: (text) => notes.add(text),
-    },
-  );
+  const { dialect, collations } = options;
+  const note = (text: string, isStorage?: boolean) => {
+    if (!notes.has(text)) options.note?.(text, isStorage);
+    notes.add(text);
+  };
+  const sql = printStatement(forTarget(withExists, table, dialect, note), { dialect, collations, note });
   return { sql, notes: [...notes] };
 }
 
