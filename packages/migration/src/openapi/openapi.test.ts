@@ -2,6 +2,7 @@ import { describe, expect, test } from "vitest";
 import { parseSource } from "../config/source-yaml.ts";
 import type { SubtaskConfig } from "../config/subtask-config.ts";
 import { makeSubtasks, parseTask } from "../config/task-yaml.ts";
+import { createRouter } from "../filter/core/router.ts";
 import { createTableFilter } from "../filter/core/table-filter.ts";
 import type { MasterService } from "../master/service-context.ts";
 import type { ApiTask } from "./api-task.ts";
@@ -221,6 +222,66 @@ describe("changed rules of a task from a file", () => {
     [`ignore-dbs: [tmp], ${notB}`, "shop. t*.", "ignore-dbs"],
   ])("are refused if {%s} cannot hold with %s", (list, rules, key) => {
     expect(() => migrated(list, rules)).toThrow(`would migrate tables that its \`${key}\` leaves out`);
+  });
+});
+
+describe("routes and filters of a task from a file", () => {
+  const fileWith = (routes: readonly string[], filters: readonly string[] = []) => {
+    const names = (blocks: readonly string[]) => blocks.map((_, at) => `r${at}`).join();
+    const named = (blocks: readonly string[]) => blocks.map((block, at) => `r${at}: {${block}}`).join();
+    return `{name: t, task-mode: all, target-database: {host: h, port: 1, user: u, password: ""},
+      mysql-instances: [{source-id: s, block-allow-list: b, route-rules: [${names(routes)}], filter-rules: [${names(filters)}]}],
+      block-allow-list: {b: {do-dbs: ["shop_*", old]}}, routes: {${named(routes)}}, filters: {${named(filters)}}}`;
+  };
+  const edited = (yaml: string, change: (rules: ApiTask["table_migrate_rule"]) => ApiTask["table_migrate_rule"]) => {
+    const shown = taskFromYaml(yaml);
+    return taskYaml({ ...shown, table_migrate_rule: change(shown.table_migrate_rule) }, yaml);
+  };
+  const appended = (yaml: string, schema: string, target?: string) =>
+    edited(yaml, (rules) => [
+      ...rules,
+      { source: { source_name: "s", schema, table: "" }, ...(target === undefined ? {} : { target: { schema: target } }) },
+    ]);
+  const sources = new Map([["s", parseSource("source-id: s\nfrom: {host: h, port: 1, user: u}")]]);
+  const subtaskOf = (yaml: string) => makeSubtasks(parseTask(yaml), sources)[0] as SubtaskConfig;
+  const targetsOf = (yaml: string, schema: string) => {
+    const subtask = subtaskOf(yaml);
+    const router = createRouter(subtask.routes, subtask);
+    return [router.routeSchema(schema), router.route(schema, "t").schema];
+  };
+  const route = (from: string, to: string) => `schema-pattern: "${from}", target-schema: ${to}`;
+
+  test("stay as they are, in their order, when rules for other databases are appended", () => {
+    const routes = [route("old", "attic"), route("shop_old", "archive"), route("shop_*", "main"), route("*", "rest")];
+    const filters = ["Ignore", "Do", "Error"].map((action) => `schema-pattern: old, events: [drop database], action: ${action}`);
+    const yaml = fileWith(routes, filters);
+    const [before, after] = [subtaskOf(yaml), subtaskOf(appended(appended(yaml, "x"), "y"))];
+    expect(after.routes).toEqual(before.routes);
+    expect(new Set(after.filters)).toEqual(new Set(before.filters));
+  });
+
+  test("let a new route for one database take effect beside a pattern", () => {
+    expect(targetsOf(appended(fileWith([route("*", "rest")]), "x", "own"), "x")).toEqual(["own", "own"]);
+  });
+
+  test("change together if one is for a database and one for all its tables", () => {
+    const yaml = fileWith([route("old", "attic"), `${route("old", "attic")}, table-pattern: "*"`]);
+    const moved = edited(yaml, (rules) =>
+      rules.map((rule) => (rule.target === undefined ? rule : { ...rule, target: { schema: "cellar" } })),
+    );
+    expect(targetsOf(moved, "old")).toEqual(["cellar", "cellar"]);
+    expect(
+      targetsOf(
+        edited(yaml, (rules) => rules.map(({ source }) => ({ source }))),
+        "old",
+      ),
+    ).toEqual(["old", "old"]);
+  });
+
+  test.each(["Do", "Error"])("with the action %s are not shown as events to ignore", (action) => {
+    const shown = taskFromYaml(fileWith([], [`schema-pattern: old, events: [insert], action: ${action}`]));
+    expect(JSON.stringify([shown.binlog_filter_rule, shown.table_migrate_rule])).not.toContain("insert");
+    expect(shown.task_config_file).toContain(action);
   });
 });
 

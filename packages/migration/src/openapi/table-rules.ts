@@ -6,6 +6,7 @@ import { isDeepStrictEqual } from "node:util";
 import { checkShape } from "@skein/base";
 import { type FilterShape, type RouteShape, routeKeys } from "../config/rule-keys.ts";
 import type { InstanceShape, TaskShape } from "../config/task-keys.ts";
+import { isPlainName } from "../filter/core/name-pattern.ts";
 import type { ApiTask, BinlogFilterRule, TableMigrateRule } from "./api-task.ts";
 import { changedList, emptyList, everyTable, type RulePattern } from "./changed-list.ts";
 
@@ -25,10 +26,10 @@ export function rulesOf(shape: TaskShape, instance: InstanceShape): ShownRules {
   const routes = new Set<string>();
   const filters = new Set<string>();
   const rules = (tables.length === 0 ? [{ schema: "*", table: "" }] : tables).map((each): TableMigrateRule => {
-    const [routeName] = sameTables(instance["route-rules"], shape.routes, each);
-    const route = shape.routes[routeName ?? ""];
-    if (routeName !== undefined) routes.add(routeName);
-    const names = sameTables(instance["filter-rules"], shape.filters, each);
+    const routeNames = sameTables(instance["route-rules"], shape.routes, each);
+    const route = decidingRoute(shape, routeNames);
+    for (const name of routeNames) routes.add(name);
+    const names = ignoringFilters(shape, instance, each);
     for (const name of names) filters.add(name);
     return {
       source: { source_name: instance["source-id"], ...each },
@@ -37,6 +38,17 @@ export function rulesOf(shape: TaskShape, instance: InstanceShape): ShownRules {
     };
   });
   return { rules, routes, filters };
+}
+
+/** A task file often has a route for a database and one for all its tables. The second decides where rows go. */
+function decidingRoute(shape: TaskShape, names: readonly string[]): RouteShape | undefined {
+  const routes = names.map((name) => shape.routes[name] as RouteShape);
+  return routes.find((route) => route["table-pattern"] !== "") ?? routes[0];
+}
+
+/** A rule can only say what to ignore. */
+function ignoringFilters(shape: TaskShape, instance: InstanceShape, pattern: RulePattern): string[] {
+  return sameTables(instance["filter-rules"], shape.filters, pattern).filter((name) => shape.filters[name]?.action === "Ignore");
 }
 
 /** The rules among `names` that are for exactly these patterns. */
@@ -68,33 +80,68 @@ export function changeRules(shape: TaskShape, instance: InstanceShape, task: Api
   );
   if (isShown && !isNew) return instance;
 
-  const routeNames = isNew ? [] : instance["route-rules"].filter((name) => !before.routes.has(name));
-  const filterNames = isNew ? [] : instance["filter-rules"].filter((name) => !before.filters.has(name));
-  for (const [index, { source: from, target, binlog_filter_rule = [] }] of given.entries()) {
-    const pattern = { "schema-pattern": from.schema, "table-pattern": from.table };
-    if (target !== undefined && `${target.schema ?? ""}${target.table ?? ""}` !== "") {
-      const name = `${source} ${index}`;
-      const [present = ""] = sameTables(instance["route-rules"], shape.routes, from);
-      shape.routes[name] = {
-        ...(shape.routes[present] ?? noRoute),
-        ...pattern,
-        "target-schema": target.schema ?? "",
-        "target-table": target.table ?? "",
-      };
-      routeNames.push(name);
-    }
-    for (const wanted of binlog_filter_rule) {
-      const filter = task.binlog_filter_rule?.[wanted];
-      if (filter === undefined) throw new Error(`filter rule name ${wanted} not found.`);
-      const name = `${source} ${index} ${wanted}`;
-      const action = shape.filters[wanted]?.action ?? "Ignore";
-      shape.filters[name] = { ...pattern, events: [...(filter.ignore_event ?? [])], "sql-pattern": [...(filter.ignore_sql ?? [])], action };
-      filterNames.push(name);
-    }
-  }
   const list = shape["block-allow-list"][instance["block-allow-list"]] ?? emptyList;
   const listName = `of ${source}`;
   const patterns = given.map((rule) => rule.source);
   shape["block-allow-list"][listName] = changedList(list, patterns, source);
-  return { ...instance, "route-rules": routeNames, "filter-rules": filterNames, "block-allow-list": listName };
+  const own = isNew ? { ...instance, "route-rules": [], "filter-rules": [] } : instance;
+  return {
+    ...instance,
+    "route-rules": changeRoutes(shape, own, before.routes, given),
+    "filter-rules": changeFilters(shape, own, before.filters, given, task),
+    "block-allow-list": listName,
+  };
+}
+
+const patternOf = ({ schema, table }: RulePattern) => ({ "schema-pattern": schema, "table-pattern": table });
+
+/** Routes keep their patterns and their order, since a table's route beats a database's, and of two for a database the first applies. */
+function changeRoutes(shape: TaskShape, instance: InstanceShape, shown: ReadonlySet<string>, given: readonly TableMigrateRule[]): string[] {
+  const present = instance["route-rules"];
+  const successors = new Map(present.filter((name) => !shown.has(name)).map((name) => [name, name]));
+  const exceptions: string[] = [];
+  const added: string[] = [];
+  const claimed = new Set<string>();
+  for (const [index, { source, target: { schema = "", table = "" } = {} }] of given.entries()) {
+    if (schema + table === "") continue;
+    const name = `${instance["source-id"]} ${index}`;
+    const own = sameTables(present, shape.routes, source);
+    const deciding = decidingRoute(shape, own);
+    const isKept = deciding?.["target-schema"] === schema && deciding["target-table"] === table;
+    const free = own.filter((each) => !claimed.has(each));
+    for (const each of free) {
+      const route = shape.routes[each] as RouteShape;
+      const targetTable = route === deciding ? table : route["target-table"];
+      shape.routes[`${name} ${each}`] = isKept ? route : { ...route, "target-schema": schema, "target-table": targetTable };
+      successors.set(each, `${name} ${each}`);
+      claimed.add(each);
+    }
+    if (free.length > 0 || isKept) continue;
+    shape.routes[name] = { ...noRoute, ...patternOf(source), "target-schema": schema, "target-table": table };
+    // A route for one database would never apply behind a pattern that covers it.
+    (present.length > 0 && source.table === "" && isPlainName(source.schema) ? exceptions : added).push(name);
+  }
+  return [...exceptions, ...present.flatMap((name) => successors.get(name) ?? []), ...added];
+}
+
+function changeFilters(
+  shape: TaskShape,
+  instance: InstanceShape,
+  shown: ReadonlySet<string>,
+  given: readonly TableMigrateRule[],
+  task: ApiTask,
+): string[] {
+  const names = given.flatMap(({ source, binlog_filter_rule = [] }, index) =>
+    binlog_filter_rule.map((wanted) => {
+      const filter = task.binlog_filter_rule?.[wanted];
+      if (filter === undefined) throw new Error(`filter rule name ${wanted} not found.`);
+      const name = `${instance["source-id"]} ${index} ${wanted}`;
+      // A rule shows "" and "*" alike, but only the first covers statements about the database itself.
+      const present = ignoringFilters(shape, instance, source).includes(wanted) ? shape.filters[wanted] : undefined;
+      const lists = { events: [...(filter.ignore_event ?? [])], "sql-pattern": [...(filter.ignore_sql ?? [])] };
+      shape.filters[name] = { ...(present ?? patternOf(source)), ...lists, action: "Ignore" };
+      return name;
+    }),
+  );
+  return [...instance["filter-rules"].filter((name) => !shown.has(name)), ...names];
 }
