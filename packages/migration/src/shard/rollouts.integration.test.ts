@@ -2,7 +2,7 @@
 
 import { seededRandom } from "@skein/base";
 import { openConnection } from "@skein/mysql";
-import { type DatabaseServer, startMariadb } from "@skein/servers";
+import { type DatabaseServer, startMariadb, startMysql } from "@skein/servers";
 import { seeds } from "@skein/sim";
 import { afterAll, beforeAll, describe, expect, test } from "vitest";
 import { emptyTableFilter } from "../config/subtask-config.ts";
@@ -32,11 +32,16 @@ const ranges = (bound: string) => `(PARTITION p VALUES LESS THAN (${bound}), PAR
 
 describe.each(["optimistic", "pessimistic"] as const)("%s", (shardMode) => {
   /** Returns the warnings of the status. */
-  async function rollOut(tables: string, statements: string | (() => Promise<void>)): Promise<string[]> {
-    await source.sql(`DROP DATABASE IF EXISTS s1; DROP DATABASE IF EXISTS s2; CREATE DATABASE s1; CREATE DATABASE s2; ${onShards(tables)}`);
+  async function rollOut(
+    tables: string,
+    statements: string | (() => Promise<void>),
+    { prepared = "DO 0", from = source } = {},
+  ): Promise<string[]> {
+    await from.sql(`DROP DATABASE IF EXISTS s1; DROP DATABASE IF EXISTS s2; CREATE DATABASE s1; CREATE DATABASE s2; ${onShards(tables)}`);
     await target.sql("DROP DATABASE IF EXISTS dm_meta; DROP DATABASE IF EXISTS skein_mark; DROP DATABASE IF EXISTS s");
+    await target.sql(prepared);
     const extracts = { extractTable: null, extractSchema: null, extractSource: null };
-    const config = testSubtask(source, target, {
+    const config = testSubtask(from, target, {
       mode: "all",
       shardMode,
       blockAllowList: { ...emptyTableFilter, doDbs: ["s?", "skein_mark"] },
@@ -45,9 +50,9 @@ describe.each(["optimistic", "pessimistic"] as const)("%s", (shardMode) => {
     await expectSources(world, config, [config.sourceId], never);
     await using copy = createCopyUnit(world, config, { worker: "w1" });
     await copy.run(never);
-    await (typeof statements === "string" ? source.sql(onShards(statements)) : statements());
+    await (typeof statements === "string" ? from.sql(onShards(statements)) : statements());
     await using connection = await openConnection(world, endpointOf(config.to), { mode: "bytes" });
-    const running = start(config, "w1", world, await loadCopyState(connection, config, "mariadb"));
+    const running = start(config, "w1", world, await loadCopyState(connection, config, from === source ? "mariadb" : "mysql"));
     try {
       await synced(running, config);
       await expect.poll(() => running.unit.status(), { timeout: 60_000 }).toMatchObject({ sync: { blocker: null, synced: true } });
@@ -104,6 +109,20 @@ describe.each(["optimistic", "pessimistic"] as const)("%s", (shardMode) => {
       expect(shards).not.toEqual([]);
       expect(await contents(target, `s.${table}`)).toEqual(shards.sort());
     }
+  });
+
+  test("in a target without a key, a shard that lacks a new column leaves the rows of others alone", async () => {
+    const prepared = "CREATE DATABASE s; CREATE TABLE s.t (id INT NOT NULL, KEY (id))";
+    const history = `USE s1; ALTER TABLE t ADD x INT DEFAULT 0; UPDATE t SET x = 5; USE s2; DELETE FROM t; ALTER TABLE t ADD x INT DEFAULT 0`;
+    await rollOut("CREATE TABLE t (id INT PRIMARY KEY); INSERT t VALUES (1)", async () => void (await source.sql(history)), { prepared });
+    expect(await target.sql("SELECT x FROM s.t")).toEqual([{ x: "5" }]);
+  });
+
+  test("the rows of a MySQL shard that has yet to add a JSON NOT NULL column get the document null", async () => {
+    await using from = await startMysql(world);
+    const statements = "INSERT t VALUES (#); ALTER TABLE t ADD j JSON NOT NULL";
+    expect(await rollOut("CREATE TABLE t (id INT PRIMARY KEY)", statements, { from })).toEqual([]);
+    expect(await target.sql("SELECT id FROM s.t WHERE j = 'null' ORDER BY id")).toEqual([{ id: "1" }, { id: "2" }]);
   });
 
   const partitioned = (name: string, bound: string) => `CREATE TABLE ${name} (id INT PRIMARY KEY) PARTITION BY RANGE (id) ${ranges(bound)}`;

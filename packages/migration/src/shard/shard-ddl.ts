@@ -42,15 +42,16 @@ import { keepingCounter } from "../sync/table-counters.ts";
 import type { TimeZones } from "../sync/time-zones.ts";
 import { isCreatedByTool } from "../sync/tool-steps.ts";
 import { checkToolValues } from "../sync/tool-values.ts";
+import { nullWhenClosed } from "../target/target-errors.ts";
 import { columnsWithOtherDefault, warnOfTimes } from "./column-doubts.ts";
 import { partKey } from "./core/ask.ts";
 import { addedReferences } from "./core/cascades.ts";
-import { type Change, describeChange, dropsDuplicates } from "./core/change.ts";
+import { type Change, describeChange, dropsDuplicates, type TargetLacks } from "./core/change.ts";
 import { type Request, type Run, type StatementPlace, type TableRef, tableName } from "./core/group.ts";
 import type { Cause, Standing } from "./core/holds.ts";
 import { jointDoubts } from "./core/joint-doubts.ts";
 import { asRedefinition, dropPart, type Part, partsOf, refOf, withoutMethod } from "./core/parts.ts";
-import { structureOf } from "./core/structure.ts";
+import { hasKey, structureOf } from "./core/structure.ts";
 import type { SourceShards } from "./source-shards.ts";
 
 export interface ShardDdlOptions extends DdlHandlerOptions {
@@ -300,12 +301,13 @@ export class ShardDdl {
     const before = await tables.track(schema, table, signal);
     if (before === null) return await this.#plainly(part, turn);
     const changes: Change[] = [];
+    const lacks = await this.#targetLacks(part.table);
     let after = before;
     try {
       for (const statement of part.statements) {
         const was = after;
         after = this.#tracked(statement, part.table, turn) ?? was;
-        const change = describeChange(this.#shown(statement), statement, structureOf(was), structureOf(after));
+        const change = describeChange(this.#shown(statement), statement, structureOf(was), structureOf(after), lacks);
         changes.push(!turn.isSkipped && this.#isFiltered(statement, was) ? { ...change, effect: { kind: "none" } } : change);
       }
     } finally {
@@ -327,6 +329,13 @@ export class ShardDdl {
     for (const name of refilled)
       definitions.warnOfRows(`${target} ${name} ${reason}`, () => dmErrors.shardValues([quoteIdentifier(name), target, reason]));
     return outcome;
+  }
+
+  async #targetLacks(shard: TableRef): Promise<TargetLacks> {
+    const { shards, tables, target } = this.#options;
+    const { schema, table } = shards.targetOf(shard);
+    const there = await tables.targetDefinition(schema, table, this.#logged.signal).catch(nullWhenClosed);
+    return { key: there !== null && !hasKey(there), nullDocuments: target.flavor === "mariadb" };
   }
 
   /** Whether the target has the structure of this shard, so that it can be read back from there. */

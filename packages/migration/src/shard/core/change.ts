@@ -21,12 +21,25 @@ export interface Change {
   readonly retires: readonly string[];
 }
 
-export function describeChange(sql: string, statement: DdlStatement, before: Structure, after: Structure): Change {
+/** What the target's table lacks although the shard has it. */
+export interface TargetLacks {
+  readonly key?: boolean;
+  /** MariaDB fills a JSON NOT NULL column with '' instead of the document `null`. */
+  readonly nullDocuments?: boolean;
+}
+
+export function describeChange(sql: string, statement: DdlStatement, before: Structure, after: Structure, lacks: TargetLacks = {}): Change {
   const clauses = clausesOf(statement);
   const retires = clauses.flatMap(retiredBy);
   const kept = { ...before, columns: before.columns.filter((column) => !retires.includes(nameOf(column))) };
   const effects = clauses.map((clause) => effectOf(clause, clause.kind === "addColumn" ? kept : before, after));
-  return { sql, effect: combined(effects, hasKey(before)), retires };
+  const effect = combined(effects, hasKey(before) && lacks.key !== true);
+  const isMisfilled = lacks.nullDocuments === true && effect.kind === "addColumn" && getsNullDocument(effect.column);
+  return { sql, effect: isMisfilled ? together("other") : effect, retires };
+}
+
+function getsNullDocument({ type, nullable, defaultSql, generated }: ColumnDefinition): boolean {
+  return type.name === "json" && !nullable && defaultSql === undefined && generated === undefined;
 }
 
 /** ALTER IGNORE keeps one row per new key, which in the target would be one of all shards. */
