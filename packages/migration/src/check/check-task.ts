@@ -33,7 +33,7 @@ import { checkRowImages, readTablePairs } from "./row-image-check.ts";
 import { collidingKeys } from "./shard-keys.ts";
 import { open, readGrants, readSource, type Source, unreadableSchemas, variable } from "./source-facts.ts";
 import { structureProblems } from "./structure-check.ts";
-import { overlapRisks } from "./target-contents.ts";
+import { overlapRisks, skippedLogRisks } from "./target-contents.ts";
 
 export interface CheckOutcome {
   readonly passed: boolean;
@@ -117,7 +117,7 @@ async function runChecks(
     ...sources.flatMap((source) => countItems(source, signal)),
     ...targetItems(sources, target, signal),
     ...sources.flatMap((source) => sourceItems(world, source, target, startTime, signal)),
-    ...structureItems(sources, target, { removesMeta, started }, signal),
+    ...structureItems(sources, target, { removesMeta, started, startTime }, signal),
     ...importModeItems(subtasks),
   ].filter(({ item }) => !first.ignoreCheckingItems.includes(item));
   const results: CheckResult[] = [];
@@ -428,7 +428,7 @@ async function binlogSchemaProblems({ subtask, connection, tables }: Source, sig
 function structureItems(
   sources: readonly Source[],
   target: Connection,
-  { removesMeta, started }: Required<Pick<CheckOptions, "removesMeta" | "started">>,
+  { removesMeta, started, startTime }: Required<Pick<CheckOptions, "removesMeta" | "started" | "startTime">>,
   signal: AbortSignal,
 ): Item[] {
   const [first] = sources;
@@ -460,6 +460,9 @@ function structureItems(
         const overlaps = first.subtask.mode === "dump" ? [] : sources.flatMap((source) => overlapRisks(source, started.filter(doesSync)));
         for (const source of sources) {
           problems.unshift(...(await ownSqlProblems(source, target, signal)));
+          const { mode, meta } = source.subtask;
+          if (removesMeta && mode === "incremental" && meta === null && startTime === "")
+            problems.unshift(...(await skippedLogRisks(source, target, signal)).flatMap(({ message }) => warn(message)));
           if (isCopying) problems.unshift(...(await dumperProblems(source, target, signal)));
         }
         return [...overlaps.flatMap(({ message }) => warn(message)), ...problems];

@@ -34,3 +34,26 @@ test.each(["an update", "a restart"])("those of %s name only the ones that it br
   const { text } = await checkTask(world, [{ ...config, mode: "all" }], { started: way === "an update" ? [former] : [] });
   expect(text).toMatch(/26140.*only the target has `d`.`added`, which/);
 });
+
+test("they name a table outside the task whose foreign key ties its rows to a migrated one", async () => {
+  await using source = await startMariadb(world);
+  await using target = await startMariadb(world);
+  const child = (name: string) => `CREATE TABLE ${name} (p INT REFERENCES p (id) ON DELETE CASCADE);`;
+  const copied = `CREATE TABLE p (id INT PRIMARY KEY); ${["kept", "left_é", "left_empty"].map(child).join("")}
+    INSERT p VALUES (1); INSERT kept VALUES (1); INSERT left_é VALUES (1)`;
+  const config = await prepare(source, target, { copied, logged: "DO 0" });
+  const blockAllowList = { ...config.blockAllowList, ignoreTables: [{ schema: "d", table: "left*" }] };
+  const { text } = await checkTask(world, [{ ...config, blockAllowList }]);
+  expect(text.match(/(?<=code=26147.*?replicate to )\S+/g)).toEqual(["`d`.`left_é`,"]);
+});
+
+test("they warn if --remove-meta makes an incremental task jump from its checkpoint to the present", async () => {
+  await using source = await startMariadb(world);
+  await using target = await startMariadb(world);
+  const config = await prepare(source, target, { copied: "CREATE TABLE t (id INT PRIMARY KEY)", logged: "INSERT t VALUES (1)" });
+  const warns = async (meta: typeof config.meta, removesMeta: boolean) =>
+    (await checkTask(world, [{ ...config, meta }], { removesMeta })).text.includes("26148");
+  expect(await warns(null, true)).toBe(false);
+  await catchUp(config);
+  expect([await warns(null, true), await warns(null, false), await warns(config.meta, true)]).toEqual([true, false, false]);
+});

@@ -29,7 +29,7 @@ import { serverRisks } from "./server-risks.ts";
 import { overruledEntries, readTables, type Source, unmatchedEntries, variable } from "./source-facts.ts";
 import { switchedCheckRisks } from "./source-programs.ts";
 import { strayTableRisks } from "./stray-tables.ts";
-import { begunTables, earlierCopyRisks, leftoverRisks, writtenTableRisks } from "./target-contents.ts";
+import { begunTables, earlierCopyRisks, leftoverRisks, outsideChildRisks, writtenTableRisks } from "./target-contents.ts";
 import { unknownZoneRisks } from "./unknown-zones.ts";
 
 const warning = ({ message }: { readonly message: string }): CheckProblem => ({ severity: "warn", short_error: message });
@@ -139,6 +139,7 @@ export async function structureProblems(
   const { sameTables, programs } = await writtenTableRisks(target, new Set(written.keys()), fold, signal);
   for (const { message } of sameTables) problems.push({ severity: "fail", short_error: message });
   const contents = [...missedCascadeRisks(links), ...programs];
+  if (replicates) contents.push(...(await outsideChildRisks(target, written.keys(), fold, signal)));
   if (replicates && sources.some(({ subtask }) => subtask.syncer.safeMode))
     for (const name of merged) contents.push(dmErrors.safeModeMerges([name]));
   for (const source of continues ? sources : []) contents.push(...(await earlierCopyRisks(source, target, signal)));

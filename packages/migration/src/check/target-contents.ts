@@ -8,6 +8,7 @@ import { routedTables, selectionOf } from "../filter/core/table-selection.ts";
 import { loadScopes } from "../live/saved-scopes.ts";
 import { hasRows, metaName } from "../live/servers.ts";
 import type { NameFolding } from "../sync/server-defaults.ts";
+import { readForeignKeys } from "../target/foreign-keys.ts";
 import type { Source } from "./source-facts.ts";
 
 type Server = Pick<Connection, "query">;
@@ -45,6 +46,35 @@ export async function leftoverRisks(target: Connection, tables: ReadonlySet<stri
   const risks: CodedError[] = [];
   for (const name of tables) if ((await hasRowsIfTold(target, name, signal)) === true) risks.push(dmErrors.targetNotEmpty([name]));
   return risks;
+}
+
+/** Tables outside the task, such as one that was taken out of it, whose foreign keys tie their rows to the `written` ones. */
+export async function outsideChildRisks(
+  target: Connection,
+  written: Iterable<string>,
+  fold: NameFolding,
+  signal: AbortSignal,
+): Promise<CodedError[]> {
+  const own = new Set([...written].map(fold));
+  const keys = (await readForeignKeys(target, quoteTable, signal, String)).filter(
+    ({ child, parent }) => own.has(fold(parent)) && !own.has(fold(child)),
+  );
+  await limitLockWaits(target, signal);
+  const risks: CodedError[] = [];
+  for (const [child, parent] of new Map(keys.map((key) => [key.child, key.parent])))
+    if ((await hasRowsIfTold(target, child, signal)) === true) risks.push(dmErrors.outsideChild([child, parent]));
+  return risks;
+}
+
+/** For an `incremental` task that is to forget its checkpoint, and names no position. */
+export async function skippedLogRisks({ subtask }: Source, target: Connection, signal: AbortSignal): Promise<CodedError[]> {
+  const own = `id = ${quoteText(subtask.sourceId)} AND is_global`;
+  const known = await rowsOrNone(
+    target,
+    `SELECT binlog_name, binlog_pos FROM ${metaName(subtask, "syncer_checkpoint")} WHERE ${own}`,
+    signal,
+  );
+  return known.map(([file, offset]) => dmErrors.checkpointForgotten([subtask.sourceId, `(${file}, ${offset})`]));
 }
 
 /** What the records of an earlier copy keep the task from copying. */

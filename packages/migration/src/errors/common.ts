@@ -197,6 +197,18 @@ export const commonErrors = {
     (tables: string, change: string) => `the target stores ${tables} differently: ${change}`,
     "Migrated rows are not changed by this. If you need compression, encryption or the like, please create the tables in the target with its own options.",
   ),
+  outsideChild: check(
+    26147,
+    (child: string, parent: string) =>
+      `the task does not replicate to ${child}, but its foreign key in the target references ${parent}, so changes there may cascade into its rows or stop the task`,
+    "Please drop that foreign key in the target, or migrate the table too.",
+  ),
+  checkpointForgotten: check(
+    26148,
+    (source: string, known: string) =>
+      `--remove-meta deletes the checkpoint of ${source} at ${known}, and replication begins where the source is now, so changes in between never arrive`,
+    "If the target lacks them, please run `validation repair --all-rows`, or start the task again with that position in `meta`.",
+  ),
   filterGap: check(
     26131,
     (table: string, gap: string) => `the filters may leave ${table} with other rows in the target than you intend: ${gap}`,
