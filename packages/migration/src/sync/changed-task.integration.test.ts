@@ -229,3 +229,52 @@ test("under another source id, warns of the rows that it copied under the first"
   await copyWith({ ...config, mode: "full" });
   expect(await doubtsOf(config)).toMatchObject([{ code: 26113 }]);
 });
+
+const ruleFor = (events: string[], action: "Ignore" | "Error") => ({
+  schemaPattern: "d",
+  tablePattern: "t",
+  events,
+  sqlPatterns: [],
+  action,
+});
+
+test.each([
+  ["ALTER TABLE t DROP PRIMARY KEY, ADD id INT AUTO_INCREMENT PRIMARY KEY", /36061.*other numbers/],
+  ["ALTER TABLE t MODIFY n INT AUTO_INCREMENT UNIQUE", /36061.*other numbers/],
+  ["ALTER IGNORE TABLE t ADD UNIQUE (v)", /36061.*other duplicates/],
+  ["SET sql_mode = ''; ALTER TABLE t MODIFY s VARCHAR(3)", /10006.*column 's'/],
+  ["SET sql_mode = ''; ALTER TABLE t MODIFY s VARCHAR(20)", null],
+  ["ALTER TABLE t MODIFY k INT AUTO_INCREMENT", null],
+  ["ALTER IGNORE TABLE t ADD KEY (v)", null],
+])("a row that a filter has kept is not changed by %s", async (alter, problem) => {
+  const copied = "CREATE TABLE t (k INT PRIMARY KEY, v INT, n INT, s VARCHAR(9)); INSERT t VALUES (1, 5, NULL, 'abcdefgh')";
+  const logged = `DELETE FROM t; INSERT t VALUES (2, 5, NULL, 'a'); ${alter}`;
+  const migration = catchUp({ ...(await prepare(mariadb, other, { copied, logged })), filters: [ruleFor(["delete"], "Ignore")] });
+  await (problem === null ? migration : expect(migration).rejects.toThrow(problem));
+  expect(await other.sql("SELECT k, n, s FROM d.t ORDER BY k")).toEqual([
+    { k: "1", n: null, s: "abcdefgh" },
+    { k: "2", n: null, s: "a" },
+  ]);
+});
+
+test("nor is it deleted with a value that the partitions no longer list", async () => {
+  const copied = "CREATE TABLE t (k INT PRIMARY KEY) PARTITION BY LIST (k) (PARTITION p VALUES IN (1, 2)); INSERT t VALUES (1)";
+  const logged = "DELETE FROM t; ALTER TABLE t REORGANIZE PARTITION p INTO (PARTITION p VALUES IN (2))";
+  const config = { ...(await prepare(mariadb, other, { copied, logged })), filters: [ruleFor(["delete"], "Ignore")] };
+  await expect(catchUp(config)).rejects.toThrow(/36061.*no longer listed/);
+});
+
+test("an operator's statement passes the filter that stopped the task, but has to name a migrated table", async () => {
+  const usual = await prepare(mariadb, other, { copied: "CREATE TABLE t (id INT PRIMARY KEY, x INT)", logged: "ALTER TABLE t DROP x" });
+  const config = { ...usual, filters: [ruleFor(["drop column"], "Error")], blockAllowList: { ...usual.blockAllowList, doDbs: ["d"] } };
+  for (const [error, schema] of [
+    [/36015/, "typo"],
+    [/36061.*`typo`.`t`, which the task does not migrate/, "d"],
+  ] as const) {
+    const stopped = start(config);
+    expect((await stopped.ended).error).toMatchObject({ message: expect.stringMatching(error) });
+    await stopped.unit.handleError({ op: "Replace", binlogPos: "", sqls: [`ALTER TABLE ${schema}.t DROP x`] });
+  }
+  await catchUp({ ...config, blockAllowList: usual.blockAllowList });
+  expect(await other.sql("SHOW COLUMNS FROM d.t")).toHaveLength(1);
+});

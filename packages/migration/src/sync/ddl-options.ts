@@ -35,7 +35,11 @@ export interface DdlHandlerOptions {
   readonly altered: ComparisonQueue | null;
   readonly filter: TableFilter;
   readonly eventFilter: EventFilter;
+  /** For an operator's statements. They answer a rule with `action: Error`, so it lacks those. */
+  readonly operatorFilter: EventFilter;
   readonly expressionFilter: ExpressionFilter;
+  /** The task omits some of the table's rows or changes. */
+  readonly isFiltered: (schema: string, table: string) => boolean;
   readonly router: Router;
   readonly online: OnlineDdl | null;
   readonly shadowRows: ShadowRows;

@@ -31,7 +31,7 @@ import { concernedNames, type PlaceName } from "./core/written-statement.ts";
 import { type DdlHandlerOptions, type DdlOutcome, merge, nothingDone } from "./ddl-options.ts";
 import { DdlSteps } from "./ddl-steps.ts";
 import { dropSchemaPartly } from "./dropped-schema.ts";
-import { warnOfFilteredRows } from "./filtered-rows.ts";
+import { refuseAlterOfFilteredRows, strictForFilteredRows, warnOfFilteredRows } from "./filtered-rows.ts";
 import { followReplacedIndexes } from "./follow-indexes.ts";
 import { correctGeneratedCreate } from "./generated-create.ts";
 import { warnOfLastingDoubts } from "./lasting-doubts.ts";
@@ -53,6 +53,7 @@ import {
   warnOfPresentColumns,
 } from "./shared-tables.ts";
 import { isView } from "./source-views.ts";
+import { refuseStrayInstructions } from "./stray-instructions.ts";
 import { startCounter } from "./table-counters.ts";
 import { realRenames } from "./temporary-renames.ts";
 import { TimeZones } from "./time-zones.ts";
@@ -66,6 +67,7 @@ export class DdlHandler {
   readonly #zones: TimeZones;
   readonly #charsets: SchemaCharsets;
   readonly #rebuilt: RebuiltDdl;
+  readonly #forOperator: RebuiltDdl;
   readonly #readBack: ReadBack;
   readonly #written: WrittenDdlOptions;
   #isReady = false;
@@ -91,13 +93,15 @@ export class DdlHandler {
       defaults: (signal: AbortSignal) => this.#defaults(signal),
     };
     this.#rebuilt = new RebuiltDdl(shared);
+    this.#forOperator = new RebuiltDdl({ ...shared, eventFilter: options.operatorFilter });
     this.#written = { ...shared, readBack: this.#readBack, rebuilt: this.#rebuilt };
   }
 
   async handle(given: QueryEvent, place: EventPlace, signal: AbortSignal): Promise<DdlOutcome> {
     const { shards, definitions, temporary } = this.#options;
-    const event = await correctGeneratedCreate(this.#options, given, signal);
-    const logged = new LoggedDdl(this.#options, event);
+    const written = new LoggedDdl(this.#options, await correctGeneratedCreate(this.#options, given, signal));
+    const event = strictForFilteredRows(this.#options, written);
+    const logged = event === written.event ? written : new LoggedDdl(this.#options, event);
     this.#isReady = false;
     const { outline } = logged;
     if (outline !== null && temporary.changes(outline, event)) return nothingDone;
@@ -109,6 +113,7 @@ export class DdlHandler {
     if (outline?.what.endsWith("database") === true)
       definitions.markSchemas(outline.what === "drop database" || outline.orReplace ? (outline.names[0]?.schema ?? null) : null);
     if (outline?.what === "create table" && !outline.saysCharset) await this.#learnCharset(outline, event, signal);
+    refuseStrayInstructions(this.#options, place.start, event);
     await this.#steps.begin(event, signal);
     const outcome = await (shards === null
       ? this.#instructed(logged, place.start, null, signal)
@@ -145,8 +150,11 @@ export class DdlHandler {
 
   #sharded(shards: SourceShards, logged: LoggedDdl, place: EventPlace, signal: AbortSignal): ShardDdl {
     const { event, outline } = logged;
+    const { operators, operatorFilter } = this.#options;
+    const isReplaced = operators.at(place.start).some(({ kind }) => kind === "replace");
+    const judged = isReplaced ? { rebuilt: this.#forOperator, eventFilter: operatorFilter } : { rebuilt: this.#rebuilt };
     const sharded: ShardDdl = new ShardDdl(
-      { ...this.#options, shards, steps: this.#steps, rebuilt: this.#rebuilt, zones: this.#zones, charsets: this.#charsets },
+      { ...this.#options, ...judged, shards, steps: this.#steps, zones: this.#zones, charsets: this.#charsets },
       {
         event,
         place,
@@ -167,7 +175,7 @@ export class DdlHandler {
     const told = operators.at(start);
     const outcomes: DdlOutcome[] = [];
     for (const { kind, sqls } of told) {
-      if (kind === "inject") outcomes.push(await this.#rebuilt.run(parseOwn(this.#options, sqls.join(";\n")), event, signal));
+      if (kind === "inject") outcomes.push(await this.#forOperator.run(parseOwn(this.#options, sqls.join(";\n")), event, signal));
     }
     const instead = told.find(({ kind }) => kind !== "inject");
     if (instead?.kind === "skip") {
@@ -175,7 +183,7 @@ export class DdlHandler {
       outcomes.push(await this.#rebuilt.skip(logged.tryStatements() ?? [], event, signal));
     } else if (instead !== undefined)
       outcomes.push(
-        await this.#rebuilt.replace(logged.tryStatements() ?? [], parseOwn(this.#options, instead.sqls.join(";\n")), event, signal),
+        await this.#forOperator.replace(logged.tryStatements() ?? [], parseOwn(this.#options, instead.sqls.join(";\n")), event, signal),
       );
     else outcomes.push(await this.#statement(logged, sharded, signal));
     return merge(outcomes);
@@ -298,6 +306,7 @@ export class DdlHandler {
     if (runs && table !== undefined && !this.#steps.isRepeat) await warnOfLeftovers(this.#options, logged, table, signal);
     if (runs && outline.what === "alter table" && table !== undefined) {
       await refuseSharedAlter(this.#options, table, logged.tryStatements(), event, signal);
+      await refuseAlterOfFilteredRows(this.#options, table, logged, signal);
       if (!this.#steps.isRepeat) await warnOfPresentColumns(this.#options, table, logged.tryStatements() ?? [], event, signal);
     }
     switch (way.kind) {

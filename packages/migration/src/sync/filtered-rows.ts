@@ -10,11 +10,17 @@ import {
   statementTables,
 } from "@skein/mysql";
 import { dmErrors } from "../errors.ts";
+import { hasRows } from "../live/servers.ts";
 import { retiredBy } from "../shard/core/change.ts";
+import { bytesOf } from "../target/core/meta-tables.ts";
+import { nullWhenClosed } from "../target/target-errors.ts";
+import { excerpt } from "./core/excerpt.ts";
 import { isCascading } from "./core/foreign-key-roles.ts";
 import { renamesOf } from "./core/rename-evidence.ts";
-import type { PlaceName } from "./core/written-statement.ts";
+import { convertsValues, effectsOfOtherRows } from "./core/row-set-effects.ts";
+import { concernedNames, type PlaceName } from "./core/written-statement.ts";
 import type { DdlHandlerOptions } from "./ddl-options.ts";
+import { type LoggedDdl, passingParts } from "./logged-ddl.ts";
 
 const rowEvents = ["insert", "update", "delete"];
 
@@ -57,6 +63,40 @@ export function warnOfFilteredRows(
     else if (losesFilter(to, from) || (givenUp.has(names[0]) && rowEvents.some((type) => ignores(to, type))))
       definitions.warnOfRows(names.join(), () => dmErrors.rowsInDoubt([names[0], reason]));
   }
+}
+
+/** Throws 36061 if the ALTER numbers rows or drops duplicates, since the outcome for one row depends on which others the table has. */
+export async function refuseAlterOfFilteredRows(
+  options: DdlHandlerOptions,
+  { schema, name }: PlaceName,
+  logged: LoggedDdl,
+  signal: AbortSignal,
+): Promise<void> {
+  const { isFiltered, tables, router, target, beforeExecute } = options;
+  const { event } = logged;
+  if (!isFiltered(schema, name) || !tables.isWanted(schema, name) || tables.isCopied(schema, name, event.end)) return;
+  const route = router.route(schema, name);
+  const there = await tables.presentTargetDefinition(route.schema, route.table, signal).catch(nullWhenClosed);
+  if (there === null) return;
+  const parts = passingParts(options, logged.tryStatements() ?? [], event);
+  for (const { effect, condition } of parts.flatMap((part) => effectsOfOtherRows(part, there))) {
+    await beforeExecute();
+    if (!(await hasRows(target, bytesOf(`${quoteTable(route.schema, route.table)} WHERE ${condition}`), signal))) continue;
+    const problem = `filters may have left the target with other rows than the source, so it would ${effect}`;
+    throw dmErrors.ddlJob([excerpt(event.sql)], new Error(`${problem}; make the change there by hand, and use \`binlog skip\``));
+  }
+}
+
+/** Both families have it at this bit. */
+const strictAllTables = 1n << 22n;
+
+/** A lenient ALTER would cut or replace the values of rows that only the target has, so there it runs in strict mode. */
+export function strictForFilteredRows({ isFiltered }: DdlHandlerOptions, logged: LoggedDdl): QueryEvent {
+  const { event, outline, sqlMode } = logged;
+  const [table] = outline?.what === "alter table" && !sqlMode.includes("STRICT_") ? concernedNames(outline, event.schema) : [];
+  if (table === undefined || !isFiltered(table.schema, table.name)) return event;
+  const converts = logged.tryStatements()?.some((statement) => statement.kind === "alterTable" && statement.changes.some(convertsValues));
+  return converts === false ? event : { ...event, sqlMode: (event.sqlMode ?? 0n) | strictAllTables };
 }
 
 /** For a statement that a filter ignores. The source's parents lose these children, and the target's do not. */

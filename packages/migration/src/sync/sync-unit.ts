@@ -15,6 +15,7 @@
 import { type Logger, type World } from "@skein/base";
 import { type BinlogEvent, comparePositions, currentPosition, formatPosition, logOwner, type Position } from "@skein/mysql";
 import { createFilterRisks } from "../check/core/filter-risks.ts";
+import { scopeOfTask } from "../compare/core/scope.ts";
 import type { StartOptions, SubtaskConfig } from "../config/subtask-config.ts";
 import { endpointOf } from "../endpoint.ts";
 import { dmErrors } from "../errors.ts";
@@ -412,7 +413,12 @@ class Syncer implements SyncUnit {
         altered,
         filter,
         eventFilter,
+        operatorFilter: createEventFilter(
+          config.filters.filter(({ action }) => action !== "Error"),
+          { caseSensitive },
+        ),
         expressionFilter,
+        isFiltered: scopeOfTask(config).isFiltered,
         router,
         online,
         shadowRows,

@@ -10,7 +10,7 @@ export interface Scope {
   includes(schema: string, table: string): boolean;
   route(schema: string, table: string): Route;
   /** The task omits some of its rows or changes, so it is meant to differ. */
-  isFiltered(schema: string, table: string): boolean;
+  readonly isFiltered: (schema: string, table: string) => boolean;
   /** Named like a table of gh-ost or pt-online-schema-change. */
   isToolName(table: string): boolean;
 }

@@ -1,0 +1,38 @@
+/** What an ALTER does to a row only because of the table's other rows. */
+import { type AlterChange, type DdlStatement, findColumn, quoteIdentifier, type TableDefinition } from "@skein/mysql";
+
+export interface RowEffect {
+  /** What it would do in a table with other rows. */
+  readonly effect: string;
+  /** SQL for the rows that it concerns. */
+  readonly condition: string;
+}
+
+export function effectsOfOtherRows(statement: DdlStatement, before: TableDefinition): RowEffect[] {
+  if (statement.kind !== "alterTable") return [];
+  const { changes, ignore } = statement;
+  const numbered = changes.flatMap((change) => numberedRows(change, before) ?? []);
+  // Rows whose value no new partition lists are deleted without a word.
+  const dropsUnlisted = /^LIST\b/i.test(before.partitioning ?? "") && changes.some(({ kind }) => kind === "reorganizePartition");
+  return [
+    ...(dropsUnlisted ? [{ effect: "delete those whose values are no longer listed", condition: "TRUE" }] : []),
+    ...numbered.map((condition) => ({ effect: "give them other numbers, and later changes would hit the wrong ones", condition })),
+    ...(ignore === true && changes.some(mayMakeDuplicates) ? [{ effect: "drop other duplicates", condition: "TRUE" }] : []),
+  ];
+}
+
+function numberedRows(change: AlterChange, before: TableDefinition): string | null {
+  if (!("column" in change) || change.column.autoIncrement !== true) return null;
+  const old = findColumn(before.columns, change.kind === "changeColumn" ? change.from : change.column.name);
+  if (old === undefined || change.kind === "addColumn") return "TRUE";
+  return old.autoIncrement ? null : `COALESCE(${quoteIdentifier(old.name)}, 0) = 0`;
+}
+
+function mayMakeDuplicates(change: AlterChange): boolean {
+  if (change.kind === "addIndex") return change.index.kind === "primary" || change.index.kind === "unique";
+  if (change.kind === "addColumn") return (change.column.keys ?? []).length > 0;
+  return convertsValues(change);
+}
+
+export const convertsValues = ({ kind }: AlterChange): boolean =>
+  kind === "modifyColumn" || kind === "changeColumn" || kind === "convertCharset";
