@@ -52,7 +52,7 @@ describe.each(["optimistic", "pessimistic"] as const)("%s", (shardMode) => {
     await copy.run(never);
     await (typeof statements === "string" ? from.sql(onShards(statements)) : statements());
     await using connection = await openConnection(world, endpointOf(config.to), { mode: "bytes" });
-    const running = start(config, "w1", world, await loadCopyState(connection, config, from === source ? "mariadb" : "mysql"));
+    const running = start(config, "w1", world, await loadCopyState(connection, config, config.flavor === "mysql" ? "mysql" : "mariadb"));
     try {
       await synced(running, config);
       await expect.poll(() => running.unit.status(), { timeout: 60_000 }).toMatchObject({ sync: { blocker: null, synced: true } });
@@ -123,6 +123,14 @@ describe.each(["optimistic", "pessimistic"] as const)("%s", (shardMode) => {
     const statements = "INSERT t VALUES (#); ALTER TABLE t ADD j JSON NOT NULL";
     expect(await rollOut("CREATE TABLE t (id INT PRIMARY KEY)", statements, { from })).toEqual([]);
     expect(await target.sql("SELECT id FROM s.t WHERE j = 'null' ORDER BY id")).toEqual([{ id: "1" }, { id: "2" }]);
+  });
+
+  test("a tool's ALTER gets the default collation of MariaDB 11", async () => {
+    await using from = await startMariadb(world, { release: "mariadb-11" });
+    const run = `CREATE TABLE _t_new LIKE t; ALTER TABLE _t_new ADD c VARCHAR(9) CHARSET utf8mb4;
+      CREATE TRIGGER pt_osc_s#_t_del AFTER DELETE ON t FOR EACH ROW DELETE FROM _t_new WHERE id = OLD.id;
+      RENAME TABLE t TO _t_old, _t_new TO t; DROP TRIGGER pt_osc_s#_t_del; DROP TABLE _t_old`;
+    expect(await rollOut("CREATE TABLE t (id INT PRIMARY KEY) CHARSET latin1", run, { from })).toEqual([]);
   });
 
   const partitioned = (name: string, bound: string) => `CREATE TABLE ${name} (id INT PRIMARY KEY) PARTITION BY RANGE (id) ${ranges(bound)}`;

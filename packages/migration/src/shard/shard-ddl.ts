@@ -40,6 +40,7 @@ import { refuseOwnValues } from "../sync/refused-alters.ts";
 import type { SchemaCharsets } from "../sync/schema-charsets.ts";
 import { keepingCounter } from "../sync/table-counters.ts";
 import type { TimeZones } from "../sync/time-zones.ts";
+import { withToolSession } from "../sync/tool-statements.ts";
 import { isCreatedByTool } from "../sync/tool-steps.ts";
 import { checkToolValues } from "../sync/tool-values.ts";
 import { nullWhenClosed } from "../target/target-errors.ts";
@@ -87,8 +88,8 @@ interface Turn {
 export class ShardDdl {
   readonly #options: ShardDdlOptions;
   readonly #logged: LoggedStatement;
-  /** For the clauses that a tool's swap stands for: their own ALTER, which SQL patterns of filters are meant for. */
-  readonly #toolTexts = new Map<DdlStatement, string>();
+  /** For the clauses that a tool's swap stands for: their own ALTER, which SQL patterns of filters are meant for, in the tool's session. */
+  readonly #toolEvents = new Map<DdlStatement, QueryEvent>();
   #hasWatched = false;
   #hasHeld = false;
 
@@ -233,10 +234,11 @@ export class ShardDdl {
       return await this.#plainly(part, { ...turn, isWhole: false });
     const action = online.handle({ kind: "rename", schema, table, toSchema: part.to.schema, toTable: part.to.table, sql: "" });
     if (action.kind !== "execute") return nothingDone;
+    const copying = await withToolSession(this.#options, this.#logged.event, this.#logged.signal);
     const statements = action.ddls.flatMap((sql) => {
       const saved = this.#logged.parse(sql).map((statement) => withDefaultSchema(statement, part.to.schema));
       const clauses = saved.flatMap(partsOf).flatMap((each) => each.statements);
-      for (const clause of clauses) this.#toolTexts.set(clause, sql);
+      for (const clause of clauses) this.#toolEvents.set(clause, { ...copying, sql });
       return clauses;
     });
     const swap = { table: { schema: part.to.schema, name: part.to.table }, shadow: { schema, name: table }, statements };
@@ -356,7 +358,7 @@ export class ShardDdl {
       if (steps[at] !== "run") this.#tracked(statement, part.table, turn);
       if (steps[at] === "skip") continue;
       const due = steps[at] === "run" ? statement : asRedefinition(statement, changes[at] as Change);
-      const run = this.#toolTexts.has(statement) ? await keepingCounter(this.#options, due, signal) : due;
+      const run = this.#toolEvents.has(statement) ? await keepingCounter(this.#options, due, signal) : due;
       outcomes.push(await rebuilt.run([run], this.#eventOf(statement), signal));
     }
     tables.forget();
@@ -495,15 +497,14 @@ export class ShardDdl {
   /** The table after the statement. One that is skipped may be so because it makes no sense. */
   #tracked(statement: DdlStatement, { schema, table }: TableRef, { isSkipped }: Turn): TableDefinition | undefined {
     const { tracker, collationNames } = this.#options;
-    const apply = () => tracker.apply(statement, sessionFacts(this.#logged.event, collationNames));
+    const apply = () => tracker.apply(statement, sessionFacts(this.#eventOf(statement), collationNames));
     if (isSkipped) orElse([], apply);
     else apply();
     return tracker.table(schema, table);
   }
 
   #eventOf(statement: DdlStatement): QueryEvent {
-    const { event } = this.#logged;
-    return { ...event, sql: this.#toolTexts.get(statement) ?? event.sql };
+    return this.#toolEvents.get(statement) ?? this.#logged.event;
   }
 
   /** Whether none of it runs. */
