@@ -1,6 +1,7 @@
 /** Tasks: made, changed, started, stopped, removed. */
 
 import { timeLimit } from "@skein/base";
+import { checkHead } from "../check/core/report.ts";
 import { parseTask } from "../config/task-yaml.ts";
 import { dmErrors } from "../errors.ts";
 import type { ApiTask } from "./api-task.ts";
@@ -86,7 +87,8 @@ async function createStopped(context: ApiContext, yaml: string, signal: AbortSig
   return textField(await ask(context, "StartTask", { task: yaml, createOnly: true }, signal), "checkResult");
 }
 
-async function startTask(request: ApiRequest, context: ApiContext): Promise<undefined> {
+/** The answer has a body only if the prechecks ran again and found something. */
+async function startTask(request: ApiRequest, context: ApiContext): Promise<object | undefined> {
   const name = param(request, "task-name");
   const yaml = await knownTask(context, name, request.signal);
   const sources = wantedSources(request.body);
@@ -106,13 +108,14 @@ async function startTask(request: ApiRequest, context: ApiContext): Promise<unde
     throw dmErrors.openapiCommon([`task ${name} have running subtasks, please stop them first`]);
   await ask(context, "OperateTask", { op: "Delete", name }, request.signal);
   try {
-    await ask(context, "StartTask", { task: yaml, sources, removeMeta, startTime, safeModeDuration }, request.signal);
+    const answer = await ask(context, "StartTask", { task: yaml, sources, removeMeta, startTime, safeModeDuration }, request.signal);
+    const found = textField(answer, "checkResult");
+    return found.startsWith(checkHead) ? { check_result: found } : undefined;
   } finally {
     const left = (await taskYamls(context, request.signal)).get(name);
     const leftCount = left === undefined ? 0 : taskFromYaml(left).source_config.source_conf.length;
     if (leftCount < all.length) await createStopped(context, yaml, request.signal);
   }
-  return undefined;
 }
 
 async function deleteTask(request: ApiRequest, context: ApiContext): Promise<undefined> {
