@@ -502,7 +502,7 @@ test.each([
 test("a large table without a key is in doubt after each family has rewritten it", async () => {
   const copied = "CREATE TABLE t SELECT CAST(seq AS SIGNED) n FROM seq_1_to_200001";
   const warnings = await warningsOf(await prepare(mariadb10, mysql9, { copied, logged: "ALTER TABLE t MODIFY n DECIMAL(9)" }));
-  expect(warnings).toMatchObject([{ code: 36173, detail: expect.stringContaining("only counted") }]);
+  expect(warnings).toMatchObject([{ code: 36173, detail: expect.stringContaining("too large to be compared") }]);
 });
 
 test.each([
@@ -530,4 +530,15 @@ test.each([
 
 test("a new table with the collation of its schema does not repeat the precheck's warning", async () => {
   expect(await warningsOf(await prepare(mariadb11, mysql9, { copied: "DO 0", logged: "CREATE TABLE t (s TEXT)" }))).toEqual([]);
+});
+
+test.each([
+  ["PRIMARY KEY (e, n)", "MODIFY v BIGINT"],
+  ["UNIQUE (v)", "MODIFY n BIGINT NOT NULL"],
+  ["PRIMARY KEY (n)", "COMMENT 'no statement that is known to copy'"],
+])("a row in the middle of a large table with %s is compared after %s", async (key, clause) => {
+  const copied = `CREATE TABLE t (e ENUM('a') NOT NULL, n INT NOT NULL, v INT, w INT, ${key}); INSERT t SELECT 'a', seq, seq, 0 FROM seq_1_to_25000`;
+  const config = await prepare(mariadb10, mysql9, { copied, logged: `ALTER TABLE t ${clause}` });
+  await mysql9.sql("UPDATE d.t SET w = 1 WHERE n = 22000");
+  expect(await warningsOf(config)).toMatchObject([{ code: 36174 }]);
 });

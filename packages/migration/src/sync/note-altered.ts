@@ -1,7 +1,7 @@
 /** Tells the row guard which tables a statement may have left with other rows in the target. */
 import type { TrackedChange } from "@skein/mysql";
 import { textLiteral } from "../target/core/meta-tables.ts";
-import { isOftenCopied, rebuildsTable } from "./core/altered-tables.ts";
+import { isOftenCopied, rebuildsTable, tookLong } from "./core/altered-tables.ts";
 import { concernedNames, type PlaceName } from "./core/written-statement.ts";
 import type { DdlHandlerOptions } from "./ddl-options.ts";
 import type { LoggedDdl } from "./logged-ddl.ts";
@@ -26,7 +26,8 @@ export async function noteAlteredTables(
       // A target that takes one clause at a time has an alteration for each.
       const last = changes.findLast((change) => change.kind === "tableAltered");
       const isKnown = alter?.kind === "alterTable" && alteration !== undefined && last !== undefined;
-      return altered.add(names, isKnown ? rebuildsTable(alter, alteration.before, last.table) : alter === undefined);
+      const isRebuilt = isKnown ? rebuildsTable(alter, alteration.before, last.table) : alter === undefined;
+      return altered.add(names, isRebuilt || tookLong(event, alter));
     }
     case "create index":
     case "drop index":

@@ -10,7 +10,7 @@ import type { CodedError, Logger, World } from "@skein/base";
 import { currentPosition, logOwner, type Position } from "@skein/mysql";
 import { listTables, type Pairing, readCatalog } from "../compare/catalog.ts";
 import { type LogMark, markOf } from "../compare/change-log.ts";
-import { canBeSampled, nameOf } from "../compare/core/compared-table.ts";
+import { bySourceKey, canBeSampled, nameOf } from "../compare/core/compared-table.ts";
 import { describeDifference } from "../compare/core/rows.ts";
 import { SampleWindow } from "../compare/core/sample-window.ts";
 import { type Scope, scopeOfTask } from "../compare/core/scope.ts";
@@ -68,7 +68,9 @@ const stretchMs = 1000;
 const passPauseFactor = 25;
 const passPauseMsMin = 60_000;
 const passPauseMsMax = 86_400_000;
-/** Without a key there are no ranges. This many rows are read in about a second. */
+/** Any statement may have copied a table of this size too quickly for its duration to tell. */
+const alteredRowsMax = 1_000_000;
+/** Without a suitable key there are no ranges. This many rows are read in about a second. */
 const oneStatementRowsMax = 200_000;
 const pollMs = 200;
 const appliedPollMs = 20;
@@ -154,10 +156,12 @@ export class RowGuard {
     if (table === null) return "unknown";
     try {
       const isRebuilt = marks.some((mark) => mark.isRebuilt);
-      const isOneStatement = isRebuilt && !canBeSampled(table);
-      const isWhole =
-        (table.hasShortRanges && isRebuilt) || (await isSmall(servers, table, signal, isOneStatement ? oneStatementRowsMax : undefined));
-      const sample = isWhole ? undefined : isRebuilt ? new SampleWindow({ hasAllKeys: true }) : this.#turnsOf(id).window;
+      const isAltered = !marks.every((mark) => this.#options.altered.isRoutine(mark));
+      const hasParts = table.hasShortRanges || bySourceKey(table) !== null;
+      const isSmallerThan = (rowsMax?: number) => isSmall(servers, table, signal, rowsMax);
+      const wantsAll = hasParts && (isRebuilt || (isAltered && (await isSmallerThan(alteredRowsMax))));
+      const isWhole = (wantsAll && table.hasShortRanges) || (await isSmallerThan(isAltered && !hasParts ? oneStatementRowsMax : undefined));
+      const sample = isWhole ? undefined : wantsAll ? new SampleWindow({ hasAllKeys: true }) : this.#turnsOf(id).window;
       const sharesTarget = await mayHaveOthersRows(this.#options, pairing, signal);
       // One statement over a large table would keep the source's schema changes waiting, and every query behind them.
       const finding = isWhole || canBeSampled(table) ? await this.#compare(servers, pairing, { sample, sharesTarget }, signal) : "unknown";
@@ -166,7 +170,7 @@ export class RowGuard {
       await this.#caughtUp(servers, signal);
       if (counts !== null && marks.every((mark) => this.#options.altered.isCurrent(mark))) await this.#reportCounts(id, counts, signal);
       this.#failures.delete(id);
-      return isOneStatement && !isWhole ? this.#onlyCounted(id) : finding;
+      return isRebuilt && !hasParts && !isWhole && finding === "unknown" ? this.#unseen(id) : finding;
     } catch (error) {
       signal.throwIfAborted();
       const failures = (this.#failures.get(id) ?? 0) + 1;
@@ -178,10 +182,13 @@ export class RowGuard {
   }
 
   /** A missed row also has its table compared whole, and brings a warning of its own. */
-  #onlyCounted(id: string): Finding {
+  #unseen(id: string): Finding {
     const { isOtherFamily, warnings } = this.#options;
     if (!isOtherFamily || [comparedKey(id), surplusKey(id)].some((key) => warnings.get(key) !== null)) return "unknown";
-    return dmErrors.rowsInDoubt([id, "each family has rewritten them by its own rules, and without a key they were only counted"]);
+    return dmErrors.rowsInDoubt([
+      id,
+      "each family has rewritten them by its own rules, and the table is too large to be compared without a suitable key",
+    ]);
   }
 
   async #compare(

@@ -1,6 +1,6 @@
 import { type AlterTable, createSchemaTracker, parseCreateTable, parseStatement } from "@skein/mysql";
 import { expect, test } from "vitest";
-import { type AlteredTable, ComparisonQueue, rebuildsTable } from "./altered-tables.ts";
+import { type AlteredTable, ComparisonQueue, rebuildsTable, tookLong } from "./altered-tables.ts";
 
 function rebuilds(clauses: string, engine = "InnoDB", keys = ""): boolean {
   const flavor = "mysql";
@@ -71,4 +71,12 @@ test("a checkpoint holds a thousand tables, and the worker all", () => {
     false,
   );
   expect([kept.length, altered.size]).toEqual([1000, 1001]);
+});
+
+test.each([
+  ["ADD x INT", 1, false],
+  ["ADD x INT", 2, true],
+  ["DROP PARTITION p", 60, false],
+])("ALTER TABLE t %s that took %i s may have copied the table: %s", (clause, executionSeconds, expected) => {
+  expect(tookLong({ executionSeconds }, parseStatement(`ALTER TABLE t ${clause}`, { flavor: "mysql" }))).toBe(expected);
 });

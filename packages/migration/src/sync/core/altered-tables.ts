@@ -1,5 +1,13 @@
 /** The tables whose rows are to be compared, because each server has changed them by itself, or because it is their turn. */
-import { type AlterChange, type AlterTable, type ColumnDefinition, findColumn, type TableDefinition } from "@skein/mysql";
+import {
+  type AlterChange,
+  type AlterTable,
+  type ColumnDefinition,
+  type DdlStatement,
+  findColumn,
+  type QueryEvent,
+  type TableDefinition,
+} from "@skein/mysql";
 import { keyOf } from "./table-key.ts";
 import { isConstant } from "./tool-difference.ts";
 import type { PlaceName } from "./written-statement.ts";
@@ -49,6 +57,11 @@ export class ComparisonQueue {
     this.#save();
   }
 
+  /** It is only the table's turn. */
+  isRoutine(table: AlteredTable): boolean {
+    return this.#routine.get(keyOf(table.schema, table.name)) === table;
+  }
+
   /** False if a later statement has named the table. */
   isCurrent(table: AlteredTable): boolean {
     const key = keyOf(table.schema, table.name);
@@ -69,9 +82,14 @@ export class ComparisonQueue {
 /** False only for what both families do without copying the table. */
 export function rebuildsTable({ algorithm, ignore, changes }: AlterTable, before: TableDefinition, after: TableDefinition): boolean {
   if (algorithm === "COPY" || ignore === true) return true;
-  return changes.some(
-    (change) => rebuilds(change, before, after) || (isOftenCopied(before) && /^(?:add|drop)(?:Column|Index)$/.test(change.kind)),
-  );
+  return changes.some((change) => rebuilds(change, before, after) || (isOftenCopied(before) && mayCopyTable.test(change.kind)));
+}
+
+const mayCopyTable = /^(?:(?:add|drop)(?:Column|Index)|options)$/;
+
+/** No list of the statements that copy a table is complete, but copying a large one takes time. Partitions are daily routine. */
+export function tookLong({ executionSeconds }: Pick<QueryEvent, "executionSeconds">, statement: DdlStatement | undefined): boolean {
+  return executionSeconds > 1 && !(statement?.kind === "alterTable" && statement.changes.every(({ kind }) => kind.includes("Partition")));
 }
 
 /** Only InnoDB adds or drops a column or an index in place, and not always if the table has a full-text index. */
@@ -80,6 +98,7 @@ export function isOftenCopied({ engine = "InnoDB", indexes }: TableDefinition): 
 }
 
 function rebuilds(change: AlterChange, before: TableDefinition, after: TableDefinition): boolean {
+  if ("column" in change && (change.column.checks !== undefined || change.column.references !== undefined)) return true;
   switch (change.kind) {
     case "addColumn":
       return isComputed(findColumn(after.columns, change.column.name));
