@@ -26,7 +26,7 @@ import { lackingForCopy } from "./core/copy-privileges.ts";
 import { type CheckProblem, type CheckReport, type CheckResult, checkHead, detailOf, passedText, reportOf } from "./core/report.ts";
 import { autoIncrementProblems, shardProblems } from "./core/structure.ts";
 import { untestedVersion } from "./core/tested-versions.ts";
-import { dumperProblems } from "./dumper-settings.ts";
+import { dumperProblems, unevenSelection } from "./dumper-settings.ts";
 import { ownSqlProblems } from "./own-sql.ts";
 import { replicatedChangeProblems } from "./replicated-changes.ts";
 import { checkRowImages, readTablePairs } from "./row-image-check.ts";
@@ -463,6 +463,7 @@ function structureItems(
           const { mode, meta } = source.subtask;
           if (removesMeta && mode === "incremental" && meta === null && startTime === "")
             problems.unshift(...(await skippedLogRisks(source, target, signal)).flatMap(({ message }) => warn(message)));
+          if (mode === "all") problems.unshift(...unevenSelection(source));
           if (isCopying) problems.unshift(...(await dumperProblems(source, target, signal)));
         }
         return [...overlaps.flatMap(({ message }) => warn(message)), ...problems];

@@ -2,7 +2,7 @@ import { nodeWorld } from "@skein/base";
 import { startMariadb } from "@skein/servers";
 import { expect, test } from "vitest";
 import { testSubtask } from "../testing/subtask.ts";
-import { dumperProblems } from "./dumper-settings.ts";
+import { dumperProblems, unevenSelection } from "./dumper-settings.ts";
 import { open, readSource } from "./source-facts.ts";
 
 const world = nodeWorld();
@@ -32,4 +32,14 @@ test("settings of `mydumpers` that select nothing, or other rows than they seem 
     const problems = await dumperProblems(facts, target, signal);
     expect(problems.map(({ severity, short_error }) => `${severity} ${short_error}`).join("\n"), `${where} ${extraArgs}`).toMatch(expected);
   }
+  const uneven = async (extraArgs: string) => {
+    const blockAllowList = { ...usual.blockAllowList, ignoreTables: [{ schema: "shop", table: "b" }] };
+    const facts = await readSource({ ...usual, blockAllowList, dumper: { ...usual.dumper, extraArgs } }, source, signal);
+    return unevenSelection(facts).map(({ short_error }) => short_error);
+  };
+  expect(await uneven("-T shop.a")).toEqual([]);
+  expect(await uneven("-T shop.b")).toEqual([
+    expect.stringMatching(/only later changes: shop.a$/),
+    expect.stringMatching(/not replicated: shop.b$/),
+  ]);
 });

@@ -22,6 +22,28 @@ export async function dumperProblems(source: Source, target: Connection, signal:
   ];
 }
 
+/** For a task that copies and replicates: `extra-args` choose the tables of the one, and the block-allow list those of the other. */
+export function unevenSelection({ subtask, tables }: Source): CheckProblem[] {
+  const asked = parseExtraArguments(subtask.dumper.extraArgs);
+  const { filter } = selectionOf(subtask);
+  const copied = askedTables(asked, filter);
+  const uncopied = tables
+    .filter(({ schema, table }) => !copied.tableAllowed(schema, table))
+    .map(({ schema, table }) => `${schema}.${table}`);
+  const unreplicated = asked.tables.filter((name) => {
+    const [, schema, table] = /^(.*?)\.(.*)$/s.exec(name) ?? [];
+    return schema !== undefined && table !== undefined && !filter.tableAllowed(schema, table);
+  });
+  const warn = ([first, ...others]: readonly string[], gap: string): CheckProblem[] => {
+    const more = others.length === 0 ? "" : ` and ${others.length} more`;
+    return first === undefined ? [] : [{ severity: "warn", short_error: `extra-args: ${gap}: ${first}${more}` }];
+  };
+  return [
+    ...warn(uncopied, "tables that they leave out of the copy get only later changes"),
+    ...warn(unreplicated, "tables of -T that the block-allow list leaves out are copied but not replicated"),
+  ];
+}
+
 async function whereRefusals({ connection, tables }: Source, where: string, signal: AbortSignal): Promise<CheckProblem[]> {
   for (const { schema, table, definition } of where === "" ? [] : tables) {
     const name = quoteTable(schema, table);

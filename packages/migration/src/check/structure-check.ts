@@ -2,6 +2,7 @@
 
 import { type Connection, quoteTable, type TableDefinition } from "@skein/mysql";
 import type { SubtaskConfig } from "../config/subtask-config.ts";
+import { whereOf } from "../copy/core/extra-args.ts";
 import { logsCascades } from "../copy/source.ts";
 import { dmErrors } from "../errors.ts";
 import { routedTables, selectionOf } from "../filter/core/table-selection.ts";
@@ -91,7 +92,7 @@ export async function structureProblems(
     const selection = selectionOf(subtask);
     if (subtask.mode !== "dump") schemas.push(...(await readRoutedSchemas(connection, selection, subtask.metaSchema, signal)));
     const isMigrated = (schema: string, table: string) => selection.filter.tableAllowed(schema, table);
-    const filterRisks = createFilterRisks(subtask, isMigrated);
+    const filterRisks = createFilterRisks({ ...subtask, where: whereOf(subtask) }, isMigrated);
     for (const [index, own] of routed.entries()) {
       const { schema, table, extracted } = own.route;
       if (own.definition === null) {

@@ -248,7 +248,13 @@ class CopyUnit implements Unit {
     for (let round = 0; ; round++) {
       const known = await run.store.tables(signal);
       await this.#findBegin(run, await control.get(), known, signal);
-      const present = await registerTables(run, await control.get(), known, askedTables(asked, filter), signal);
+      const present = await registerTables(
+        run,
+        await control.get(),
+        known,
+        askedTables(asked, filter, this.#options.selection !== undefined),
+        signal,
+      );
       if (config.mode !== "full") refuseUnlogged(this.#begin as Position, this.#tables);
       if (round === 0) await forgetEmptiedTables(run, signal);
       for (const table of this.#tables) if (table.outdated === table.row.definition) await copyAgain(run, table, signal);

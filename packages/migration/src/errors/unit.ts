@@ -407,9 +407,16 @@ export const unitErrors = {
   replayedChanges: syncUnit(
     36171,
     (position: string) =>
-      `changes up to ${position} are applied a second time, which can leave wrong rows in tables without a key and in renamed tables`,
+      `changes up to ${position} are applied a second time, which can leave wrong rows in tables without a key or with cascading foreign keys, and in renamed or altered tables`,
     "Please run `validation repair --all-rows` for such tables once the task has passed that position.",
     { level: "medium" },
+  ),
+  replayedAlter: syncUnit(
+    36195,
+    (table: string) =>
+      `--start-time is before an ALTER of ${table} that the target already has, and that would damage its rows if replication met it again`,
+    "Please `stop-task`, and start it with a later time, or with none to continue from its checkpoint. `validation repair --all-rows` mends older rows.",
+    { mayHeal: false, needsResume: false },
   ),
   filteredRows: syncUnit(
     36172,

@@ -438,7 +438,7 @@ export class LogReader {
       if (kept.length === 0) continue;
       isEmpty = false;
       if (mayBeCopied) doubts?.replayed(plan, run.action);
-      else if (mayBeApplied) doubts?.overlapped(plan);
+      else if (mayBeApplied) doubts?.overlapped(plan, run.action);
       progress.rows += run.action === "update" ? kept.length / 2 : kept.length;
       if (isPartial) {
         applier.addPartialRows(plan, partialChanges(plan, run.action, kept, { omittedColumns: event.omittedColumns, mayBeApplied }), facts);

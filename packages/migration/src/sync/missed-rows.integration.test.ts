@@ -164,3 +164,12 @@ test("a plain column whose generated value the binlog lacks stops the task until
   expect((await warningsOf(config)).filter(({ code }) => code > 36000)).toEqual([]);
   expect(await mariadb.sql("SELECT g FROM d.t")).toEqual([{ g: "4" }]);
 });
+
+test("a start in safe mode before a delete that cascades is reported, since a repeated one leaves orphans", async () => {
+  const copied =
+    "CREATE TABLE p (id INT PRIMARY KEY); CREATE TABLE c (id INT PRIMARY KEY, FOREIGN KEY (id) REFERENCES p (id) ON DELETE CASCADE)";
+  const config = await prepare(mariadb, mysql, { copied: `${copied}; INSERT p VALUES (1)`, logged: "INSERT c VALUES (1); DELETE FROM p" });
+  await mysql.sql("DELETE FROM d.p");
+  const doubts = await doubtsOf({ ...config, syncer: { ...config.syncer, safeMode: true } });
+  expect(doubts).toContainEqual(expect.objectContaining({ code: 36173, detail: expect.stringMatching(/`p`.*cascades/) }));
+});

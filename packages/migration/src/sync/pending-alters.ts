@@ -31,6 +31,15 @@ export class PendingAlters {
 
   /** Those of the list that end after this position. */
   async after(position: Position, signal: AbortSignal): Promise<DdlStatement[]> {
+    return await this.#ending((end) => comparePositions(end, { ...position, gtidSet: null }) > 0, signal);
+  }
+
+  /** The others. */
+  async upTo(position: Position, signal: AbortSignal): Promise<DdlStatement[]> {
+    return await this.#ending((end) => comparePositions(end, { ...position, gtidSet: null }) <= 0, signal);
+  }
+
+  async #ending(isWanted: (end: Position) => boolean, signal: AbortSignal): Promise<DdlStatement[]> {
     const from = { ...this.#options.position(), gtidSet: null };
     this.#alters = this.#alters.filter(({ end }) => comparePositions(end, from) > 0);
     const start = this.#readUntil !== null && comparePositions(this.#readUntil, from) > 0 ? this.#readUntil : from;
@@ -42,7 +51,7 @@ export class PendingAlters {
       if (event.endsTransaction) this.#readUntil = end;
       if (event.kind === "query") this.#alters.push(...this.#altersIn(event).map((statement) => ({ end, statement })));
     }
-    return this.#alters.filter(({ end }) => comparePositions(end, { ...position, gtidSet: null }) > 0).map(({ statement }) => statement);
+    return this.#alters.filter(({ end }) => isWanted(end)).map(({ statement }) => statement);
   }
 
   #altersIn(event: QueryEvent): DdlStatement[] {

@@ -59,15 +59,12 @@ export class RowDoubts {
 
   /** The table's copy may already hold this change. */
   replayed(plan: TablePlan, action: RowsEvent["action"]): void {
-    const cause = "it was changed during a copy that was not a snapshot";
-    this.#mayBeDoubled(plan, cause);
-    if (plan.cascades && action !== "insert")
-      this.#warn(plan.sourceSchema, plan.sourceTable, `${cause}, so the tables that cascades join to it may differ too`);
+    this.#mayBeRepeated(plan, action, "it was changed during a copy that was not a snapshot");
   }
 
   /** The task was started in safe mode after this change was logged, as when the position of the target's rows is not known exactly. */
-  overlapped(plan: TablePlan): void {
-    this.#mayBeDoubled(plan, "the target may have had a change before the task started in safe mode");
+  overlapped(plan: TablePlan, action: RowsEvent["action"]): void {
+    this.#mayBeRepeated(plan, action, "the target may have had a change before the task started in safe mode");
   }
 
   /** A change is left out because it precedes the table's copy. */
@@ -85,7 +82,9 @@ export class RowDoubts {
     if (tables.isWanted(map.schema, map.table)) altered?.addRoutine([{ schema: map.schema, name: map.table }]);
   }
 
-  #mayBeDoubled(plan: TablePlan, cause: string): void {
+  #mayBeRepeated(plan: TablePlan, action: RowsEvent["action"], cause: string): void {
+    if (plan.cascades && action !== "insert")
+      this.#warn(plan.sourceSchema, plan.sourceTable, `${cause}, so the tables that cascades join to it may differ too`);
     if (plan.key === null && !plan.isSequence) this.#untilCompared(plan, `${cause}, and without a key the change may be applied twice`);
   }
 

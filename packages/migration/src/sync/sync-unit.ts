@@ -17,6 +17,7 @@ import { type BinlogEvent, comparePositions, currentPosition, formatPosition, lo
 import { createFilterRisks } from "../check/core/filter-risks.ts";
 import { scopeOfTask } from "../compare/core/scope.ts";
 import type { StartOptions, SubtaskConfig } from "../config/subtask-config.ts";
+import { whereOf } from "../copy/core/extra-args.ts";
 import { endpointOf } from "../endpoint.ts";
 import { dmErrors } from "../errors.ts";
 import { createExpressionFilter } from "../expression/core/expression-filter.ts";
@@ -49,6 +50,7 @@ import { LogWatch } from "./log-watch.ts";
 import { loadOnline, saveOnline } from "./online-store.ts";
 import { PendingAlters } from "./pending-alters.ts";
 import { Progress } from "./progress.ts";
+import { refuseReplayedAlters } from "./replayed-alters.ts";
 import { RowDoubts } from "./row-doubts.ts";
 import { RowGuard } from "./row-guard.ts";
 import { RowWarnings } from "./row-warnings.ts";
@@ -290,9 +292,9 @@ class Syncer implements SyncUnit {
     );
     const former = isAnew ? stored.global?.position : undefined;
     const formerServer = stored.global?.server ?? server;
+    const goesBack = former !== undefined && formerServer === server && comparePositions(start, former) < 0;
     if (isAnew && formerServer !== server) warnings.raise("replaced", () => dmErrors.sourceReplaced([formerServer, server]));
-    else if (former !== undefined && comparePositions(start, former) < 0)
-      warnings.raise("replay", () => dmErrors.replayedChanges([formatPosition(former)]));
+    if (goesBack) warnings.raise("replay", () => dmErrors.replayedChanges([formatPosition(former)]));
     const durationMs = startOptions.safeModeDurationMs;
     const overlapEnd = overlapEndOf({ config, options: startOptions, copy, stored: stored.global, master }, safeUntil);
     const temporaryTables = (isAnew ? undefined : stored.global?.temporaryTables) ?? [];
@@ -353,6 +355,7 @@ class Syncer implements SyncUnit {
       lowerCaseTableNames: defaults.lowerCaseTableNames,
       position,
     });
+    if (goesBack) await refuseReplayedAlters(pending, former, filter, signal);
     const operators = this.#operators;
     const shards = await openSourceShards(
       { world, config, flavor, target, order, router, online, operators, isAnew, checkpoint: start, subtasks: this.#options.subtasks },
@@ -478,7 +481,7 @@ class Syncer implements SyncUnit {
     log.info("replication starts", { position: formatPosition(start), safeMode: guard.isSafe });
     const reader = this.#reader;
     const hasApplied = (end: Position) => order.reaches(this.applied ?? start, end);
-    const filterRisks = createFilterRisks(config, (schema, table) => tables.isWanted(schema, table));
+    const filterRisks = createFilterRisks({ ...config, where: whereOf(config) }, (schema, table) => tables.isWanted(schema, table));
     const tracked = (schema: string, table: string) => (shards?.holds.isEmpty === false ? null : tables.current(schema, table));
     const replication = { tracked, target, foldName, router, filter, tables, filterRisks, hasApplied, isSharded: shards !== null };
     const { subtasks, pace } = this.#options;

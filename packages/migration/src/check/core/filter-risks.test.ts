@@ -91,3 +91,13 @@ test.each([
   const found = createFilterRisks({ filters, expressionFilters: [], caseSensitive: false }, () => true)(table, null, false);
   expect(found).toMatchObject(gaps.map((gap) => ({ detail: expect.stringContaining(gap) })));
 });
+
+test("`where` may leave out the parent of a cascade", () => {
+  const table = parseCreateTable("CREATE TABLE c (p INT, FOREIGN KEY (p) REFERENCES p (id) ON DELETE CASCADE)", {
+    flavor: "mysql",
+    schema: "d",
+  });
+  const found = createFilterRisks({ filters: [], expressionFilters: [], caseSensitive: false, where: "id > 1" }, () => true);
+  expect(found(table, null, false)).toMatchObject([{ code: 26131, detail: expect.stringContaining("cascades nothing") }]);
+  expect(found(table, null, true)).toEqual([]);
+});

@@ -12,7 +12,7 @@ import type { PlaceName } from "../../sync/core/written-statement.ts";
 /** `existing` is null if the target has no such table yet. */
 export type FilterRisks = (source: TableDefinition, existing: TableDefinition | null, logsCascades: boolean) => CodedError[];
 
-type Filters = Pick<SubtaskConfig, "filters" | "expressionFilters" | "caseSensitive">;
+type Filters = Pick<SubtaskConfig, "filters" | "expressionFilters" | "caseSensitive"> & { readonly where?: string };
 type Change = (typeof changes)[number];
 
 const changes = ["insert", "update", "delete"] as const;
@@ -59,6 +59,8 @@ export function createFilterRisks(config: Filters, isMigrated: (schema: string, 
       }
       if (heldBack(parent, "insert") !== "none" && heldBack(source, "insert") !== "all")
         return `inserts into ${parentName} are filtered, and a parent row that the target lacks cascades nothing`;
+      if ((config.where ?? "") !== "")
+        return `\`where\` may leave out rows of ${parentName}, and a parent row that the target lacks cascades nothing`;
       const isRepeated = cascadesOf(existing ?? source).some((there) => there.cause === cause && there.columns === columns);
       return isRepeated && ofChild !== "none" && ofParent !== "all"
         ? `its ${effect}s are filtered, but the target's foreign key cascades the ${cause}s in ${parentName}`

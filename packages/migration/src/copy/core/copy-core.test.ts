@@ -249,3 +249,9 @@ test("rates are those of the last seconds, and an ETA needs one", () => {
   expect(etaSeconds(1000, 100)).toBe(10);
   expect(etaSeconds(1000, 0)).toBeNull();
 });
+
+test("-T does not bring a task's other tables into the copy of those that it gains", () => {
+  const added = { schemaAllowed: () => true, tableAllowed: (_schema: string, table: string) => table !== "old" };
+  const filter = askedTables(parseExtraArguments("-T a.old,a.new"), added, true);
+  expect(["old", "new", "other"].filter((table) => filter.tableAllowed("a", table))).toEqual(["new"]);
+});

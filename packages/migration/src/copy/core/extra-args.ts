@@ -41,9 +41,14 @@ export function whereOf(config: SubtaskConfig): string {
   return argumentsOf(config).where || config.dumper.where;
 }
 
-/** What a copy or a dump reads. `-T` replaces the task's list, while `-B` and `-f` narrow it. Of several `-f`, the last match decides. */
-export function askedTables({ tables, databases, filters }: DumperArguments, listed: TableFilter): TableFilter {
-  if (tables.length > 0) return { schemaAllowed: () => false, tableAllowed: (schema, table) => tables.includes(`${schema}.${table}`) };
+/**
+ * What a copy or a dump reads. `-T` replaces the task's list, while `-B` and `-f` narrow it. Of several `-f`, the last match decides.
+ * `isAddition`: only tables that a task gains are `listed`. Its others are being replicated, and must not be copied again.
+ */
+export function askedTables({ tables, databases, filters }: DumperArguments, listed: TableFilter, isAddition = false): TableFilter {
+  const isNamed = (schema: string, table: string) =>
+    tables.includes(`${schema}.${table}`) && (!isAddition || listed.tableAllowed(schema, table));
+  if (tables.length > 0) return { schemaAllowed: () => false, tableAllowed: isNamed };
   const isInDatabases = (schema: string) => databases.length === 0 || databases.includes(schema);
   const schemaAllowed = (schema: string) =>
     listed.schemaAllowed(schema) &&
