@@ -31,7 +31,7 @@ export function serversOf({ world, subtasks }: RunningTask): Servers {
 }
 
 export function openTaskComparison(task: RunningTask, servers: Servers, starts: readonly LogMark[], signal: AbortSignal) {
-  const options = { world: task.world, servers, starts, scopes: task.subtasks.map(scopeOfTask), lanes };
+  const options = { world: task.world, servers, starts, scopes: task.subtasks.map((subtask) => scopeOfTask(subtask)), lanes };
   return openLiveComparison({ ...options, keysOnly: false, lookupKeysMax: 500, sharesTarget: false, scanRestFactor: 0 }, signal);
 }
 

@@ -173,3 +173,20 @@ test("a start in safe mode before a delete that cascades is reported, since a re
   const doubts = await doubtsOf({ ...config, syncer: { ...config.syncer, safeMode: true } });
   expect(doubts).toContainEqual(expect.objectContaining({ code: 36173, detail: expect.stringMatching(/`p`.*cascades/) }));
 });
+
+test.each([
+  ["id INT PRIMARY KEY", "DO 0", []],
+  ["id INT", "DO 0", []],
+  ["id INT PRIMARY KEY", "UPDATE d.t SET v = 9 WHERE id = 2", [36174]],
+  ["id INT", "DELETE FROM d.t WHERE id = 2", [36174]],
+])("a table with %s whose deletes are filtered is compared apart from its kept rows, after %s", async (id, damage, codes) => {
+  const copied = `CREATE TABLE t (${id}, v INT); INSERT t VALUES (1, 1), (2, 2)`;
+  const filters = [{ schemaPattern: "d", tablePattern: "t", events: ["delete"], sqlPatterns: [], action: "Ignore" as const }];
+  const unused = { insertValueExpr: "", updateOldValueExpr: "", updateNewValueExpr: "" };
+  const expressionFilters = [{ name: "keep", schema: "d", table: "t", deleteValueExpr: "id = 1", ...unused }];
+  for (const rules of [{ filters }, { expressionFilters }]) {
+    const config = await prepare(mariadb, mysql, { copied, logged: "DELETE FROM t WHERE id = 1" });
+    await mysql.sql(damage);
+    expect((await warningsOf({ ...config, ...rules })).map(({ code }) => code)).toEqual(codes);
+  }
+});

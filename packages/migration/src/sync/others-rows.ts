@@ -2,6 +2,7 @@
 
 import type { Pairing } from "../compare/catalog.ts";
 import { nameOf } from "../compare/core/compared-table.ts";
+import { scopeOfTask } from "../compare/core/scope.ts";
 import type { SubtaskConfig } from "../config/subtask-config.ts";
 import type { EventFilter } from "../filter/core/event-filter.ts";
 import { isPlainName } from "../filter/core/name-pattern.ts";
@@ -22,8 +23,8 @@ interface Task {
 export async function mayHaveOthersRows(task: Task, { id, sources }: Pairing, signal: AbortSignal): Promise<boolean> {
   const { config, subtasks, tables, eventFilter } = task;
   if (config.shardMode !== "" || ((await subtasks?.())?.length ?? 1) > 1) return true;
-  const isFiltered = sources.some(({ schema, name }) => eventFilter.hasRulesFor(schema, name));
-  if (isFiltered) return true;
+  const { isFiltered } = scopeOfTask(config);
+  if (sources.some(({ schema, name }) => eventFilter.hasRulesFor(schema, name) || isFiltered(schema, name))) return true;
   if (sources.every((source) => nameOf(source) === id)) return false;
   const wasEmpty = config.mode === "all" && sources.every(({ schema, name }) => !tables.originOf(schema, name).hadRows);
   return !wasEmpty || !onlyRenamesSchemas(config) || (await hasOtherTasks(task, signal));

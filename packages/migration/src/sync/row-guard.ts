@@ -274,7 +274,7 @@ export class RowGuard {
   #scope(isChosen: (targetId: string) => boolean): Scope {
     const { config, router, tables } = this.#options;
     return {
-      ...scopeOfTask(config),
+      ...scopeOfTask(config, { ignoresSurplus: true }),
       includes: (schema, name) => tables.isWanted(schema, name) && isChosen(this.#targetOf(schema, name)),
       route: (schema, name) => router.route(schema, name),
     };

@@ -15,20 +15,25 @@ export interface Scope {
   isToolName(table: string): boolean;
 }
 
-export function scopeOfTask(config: SubtaskConfig): Scope {
+/** `ignoresSurplus`: for a comparison that allows the target more rows, so that filtered deletes leave nothing that is meant to differ. */
+export function scopeOfTask(config: SubtaskConfig, { ignoresSurplus = false } = {}): Scope {
   const tables = createTableFilter(config.blockAllowList, config);
   const events = createEventFilter(config.filters, config);
   const router = createRouter(config.routes, config);
   const online = createOnlineTables(config.shadowTableRules, config.trashTableRules);
   const isSame = (a: string, b: string) => (config.caseSensitive ? a === b : a.toLowerCase() === b.toLowerCase());
   const copiesSome = whereOf(config) !== "";
+  const rules = config.expressionFilters.filter(
+    (rule) => !ignoresSurplus || rule.insertValueExpr + rule.updateOldValueExpr + rule.updateNewValueExpr !== "",
+  );
+  const changes = ignoresSurplus ? ["insert", "update"] : ["insert", "update", "delete"];
   return {
     includes: (schema, table) => schema !== config.metaSchema && tables.tableAllowed(schema, table),
     route: (schema, table) => router.route(schema, table),
     isFiltered: (schema, table) =>
       copiesSome ||
-      config.expressionFilters.some((rule) => isSame(rule.schema, schema) && isSame(rule.table, table)) ||
-      ["insert", "update", "delete"].some((eventType) => events.decide({ schema, table, eventType }) === "ignore"),
+      rules.some((rule) => isSame(rule.schema, schema) && isSame(rule.table, table)) ||
+      changes.some((eventType) => events.decide({ schema, table, eventType }) === "ignore"),
     isToolName: (table) => config.onlineDdl && online.classify(table).kind !== "real",
   };
 }
