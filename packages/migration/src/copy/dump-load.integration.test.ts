@@ -243,6 +243,25 @@ describe.each([
     await expect(loadAll()).rejects.toMatchObject({ code: 34019, rawCause: expect.stringContaining(cause) });
   });
 
+  test.each([
+    ["is gone before its turn", 0, null, /34034.*1 went missing/],
+    ["is shorter than its loaded part", 30, "", /34019.*shorter than the 30 bytes/],
+    [
+      "has grown",
+      30,
+      "/*!40101 SET NAMES binary*/;\n\nINSERT INTO keyless VALUES (1, 'a');".padEnd(999),
+      /34034.*edited after its first 30 bytes/,
+    ],
+  ])("are reported at a resume if one %s", async (_name, offset, text, expected) => {
+    await dumpAnew();
+    await loadAll();
+    const [name, checkpoint] = ["d.keyless.0000000000000.sql", `dm_meta.\`${config({}).name}_loader_checkpoint\``];
+    const own = `WHERE filename = '${name}'`;
+    await target.sql(offset === 0 ? `DELETE FROM ${checkpoint} ${own}` : `UPDATE ${checkpoint} SET \`offset\` = ${offset} ${own}`);
+    await (text === null ? rm(join(folder, "dump", name)) : writeFile(join(folder, "dump", name), text));
+    expect(await loadAll().then((status) => JSON.stringify(status), String)).toMatch(expected);
+  });
+
   test("of another tool leave out the placeholders of views, and warn of FLOAT columns", async () => {
     await dumpAnew();
     const files = {

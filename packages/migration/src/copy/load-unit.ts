@@ -193,7 +193,8 @@ class LoadUnit implements Unit {
     const flavor = this.#flavor;
     const metadata = this.#metadata(dump, flavor);
     this.#position = metadata?.position ?? null;
-    const done = await claimOffsets(target, checkpoint, dump, signal);
+    const { done, doubts } = await claimOffsets(target, checkpoint, dump, signal);
+    for (const { file, reason } of doubts) await this.#warnOfFile(target, `changed ${file}`, file, reason, signal);
 
     const { files, strays } = await readDumpContents(folder, [...sizes.keys()]);
     const warnOfFile = (file: string, reason: string) => this.#warnOfFile(target, file, file, reason, signal);

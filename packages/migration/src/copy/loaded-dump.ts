@@ -6,7 +6,7 @@ import { metaTableOptions, textLiteral, textOf } from "../target/core/meta-table
 import type { Target } from "../target/target.ts";
 import { isMissingTable } from "../target/target-errors.ts";
 import { saveAll } from "./copy-store.ts";
-import { missingData } from "./core/dump-files.ts";
+import { changesSinceBegun, type FileDoubt, missingData } from "./core/dump-files.ts";
 import { type DumpFolder, listDump, readWhole } from "./dump-folder.ts";
 
 const metadataBytesMax = 16 * 1024 * 1024;
@@ -72,13 +72,14 @@ export function removeOffsets(
   return `DELETE FROM ${checkpoint} WHERE id = ${textLiteral(sourceId)} AND cp_schema = ${textLiteral(schema)} AND cp_table = ${textLiteral(table)}`;
 }
 
-/** Records which dump is loaded, and returns the offsets that earlier runs reached in it. Throws 34030 if they loaded another. */
-export async function claimOffsets(
-  target: Target,
-  checkpoint: string,
-  dump: LoadedDump,
-  signal: AbortSignal,
-): Promise<Map<string, number>> {
+export interface Offsets {
+  /** What earlier runs have reached in each file. */
+  readonly done: ReadonlyMap<string, number>;
+  readonly doubts: readonly FileDoubt[];
+}
+
+/** Records which dump is loaded. Throws 34030 if earlier runs loaded another. */
+export async function claimOffsets(target: Target, checkpoint: string, dump: LoadedDump, signal: AbortSignal): Promise<Offsets> {
   const { sourceId } = target;
   const sql = `SELECT filename, \`offset\`, end_pos, cp_table FROM ${checkpoint} WHERE id = ${textLiteral(sourceId)}`;
   const files = (await target.query(sql, signal)).rows.map(([name, offset, size, table]) => ({
@@ -98,7 +99,14 @@ export async function claimOffsets(
   const gap = files.length === 0 ? missingData(dump.metadata.toString("utf8"), dump.sizes) : null;
   if (gap !== null) throw dmErrors.loadRun([], new Error(`${dump.folder.path} ${gap}`));
   if (known === undefined) await saveDump(target, checkpoint, dump, "begun");
-  return new Map(files.map(({ name, offset }) => [name, offset]));
+  const begun = files.filter((file) => file !== known);
+  const cut = begun.find(({ name, offset, sizeBytes }) => offset < sizeBytes && (dump.sizes.get(name) ?? 0) < offset);
+  if (cut !== undefined) {
+    const problem = `${cut.name} is missing or shorter than the ${cut.offset} bytes that are loaded; put it back, and change only what follows them`;
+    throw dmErrors.loadRun([], new Error(problem));
+  }
+  const doubts = changesSinceBegun(dump.metadata.toString("utf8"), dump.sizes, begun);
+  return { done: new Map(files.map(({ name, offset }) => [name, offset])), doubts };
 }
 
 export async function saveDump(target: Target, checkpoint: string, dump: LoadedDump, stage: "begun" | "loaded"): Promise<void> {

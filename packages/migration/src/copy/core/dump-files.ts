@@ -76,6 +76,33 @@ export function missingData(metadata: string, sizes: ReadonlyMap<string, number>
   return `has "${found}", but its metadata says "${written}"; transfer the dump again, or correct that line if you have changed the files`;
 }
 
+export interface FileDoubt {
+  readonly file: string;
+  readonly reason: string;
+}
+
+/** For a load that resumes. `begun` are the files that it has read, with their sizes then; those that are finished may be gone. */
+export function changesSinceBegun(
+  metadata: string,
+  sizes: ReadonlyMap<string, number>,
+  begun: readonly { readonly name: string; readonly offset: number; readonly sizeBytes: number }[],
+): FileDoubt[] {
+  const edited = begun
+    .filter(({ name, offset, sizeBytes }) => offset > 0 && (sizes.get(name) ?? sizeBytes) !== sizeBytes)
+    .map(({ name, offset }) => ({
+      file: name,
+      reason: `was edited after its first ${offset} bytes were loaded; a change in those may skip or repeat rows`,
+    }));
+  const written = Number(/\d+/.exec(dataLine.exec(metadata)?.[0] ?? "") ?? 0);
+  const found = [...new Set([...sizes.keys(), ...begun.map(({ name }) => name)])].filter(
+    (name) => parseDumpFileName(name)?.kind === "data",
+  );
+  const lost = written - found.length;
+  return lost > 0
+    ? [{ file: "metadata", reason: `counts ${written} data files, of which ${lost} went missing during the load` }, ...edited]
+    : edited;
+}
+
 export const isOwnDump = (metadata: string): boolean => dataLine.test(metadata) || /^Binlog of .* created at /m.test(metadata);
 
 /** Its position is then in the replica's own binlog, and may happen to exist in the primary's too. */
