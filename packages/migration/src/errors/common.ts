@@ -226,6 +226,12 @@ export const commonErrors = {
       `rows of ${table} may land in other partitions, or be refused: MySQL misreads non-ASCII partition values of a column that is not UTF-8`,
     "Please convert the column to utf8mb4 in the source, or create the table in the target without partitions.",
   ),
+  roundedBound: check(
+    26149,
+    (table: string) =>
+      `rows of ${table} may land in other partitions, and be dropped with them: a bound has more fractional seconds than its column, which MySQL rounds and MariaDB truncates`,
+    "Please give the bounds no more digits than the column has, in the source and in the target.",
+  ),
   targetTrigger: check(
     26112,
     (trigger: string, table: string) =>

@@ -414,8 +414,8 @@ export const unitErrors = {
   replayedAlter: syncUnit(
     36195,
     (table: string) =>
-      `--start-time is before an ALTER of ${table} that the target already has, and that would damage its rows if replication met it again`,
-    "Please `stop-task`, and start it with a later time, or with none to continue from its checkpoint. `validation repair --all-rows` mends older rows.",
+      `the start is before an ALTER of ${table} that the target already has, and that would damage its rows if replication met it again`,
+    "Please `stop-task`, and start it at a later point, or without --start-time to continue from its checkpoint. `validation repair --all-rows` mends older rows.",
     { mayHeal: false, needsResume: false },
   ),
   filteredRows: syncUnit(

@@ -421,8 +421,8 @@ describe("the rows of a table", () => {
     expect(await warningsOf(config)).toMatchObject([{ code: 36188 }]);
   });
 
-  test("beyond the sample are compared only if it was rebuilt, also by the next worker", async () => {
-    const config = await spoilt(22_001, "ALTER TABLE t ADD n INT", 20_001);
+  test("beyond the sample are compared only if it was altered, also by the next worker", async () => {
+    const config = await spoilt(22_001, "DO 0", 20_001);
     expect(await warningsOf(config)).toEqual([]);
     await source.sql("ALTER TABLE d.t MODIFY id BIGINT");
     const held = Promise.withResolvers<void>();

@@ -71,6 +71,14 @@ test("after a load, warns of tables that the dump lacks, or that needed a snapsh
   ]);
 });
 
+test("warns if its `meta` lies before the copy", async () => {
+  const { meta } = await prepare(mariadb, other, { copied: "CREATE TABLE t (a INT)", logged: "INSERT t VALUES (1)" });
+  await other.sql("DROP DATABASE dm_meta; DROP DATABASE d");
+  await using copy = createCopyUnit(world, testSubtask(mariadb, other, { mode: "full" }), { worker: "w1" });
+  await copy.run(never);
+  expect(await doubtsOf(testSubtask(mariadb, other, { meta }))).toMatchObject([{ code: 36171 }]);
+});
+
 test("warns if its `meta` lies after the copy", async () => {
   const config = await prepare(mariadb, other, { copied: twoRows, logged: "DELETE FROM t LIMIT 1" });
   await using connection = await openConnection(world, endpointOf(config.from), { mode: "text" });

@@ -330,7 +330,10 @@ describe("a filter judges", () => {
   });
 
   test("rows by their table's name, so a swap is a warning", async () => {
-    const config = await prepare(source, target, { copied, logged: "CREATE TABLE n LIKE u; RENAME TABLE u TO o, n TO u" });
+    const config = await prepare(source, target, {
+      copied: "CREATE TABLE u (id SERIAL)",
+      logged: "CREATE TABLE n LIKE u; RENAME TABLE u TO o, n TO u",
+    });
     expect(await warningsOf({ ...config, filters: [filter("*", "delete")] })).toMatchObject([
       { code: 36173, detail: expect.stringContaining("replaced by `d`.`n`") },
     ]);

@@ -175,9 +175,9 @@ test("a start in safe mode before a delete that cascades is reported, since a re
 });
 
 test.each([
-  ["id INT PRIMARY KEY", "DO 0", []],
+  ["id INT AUTO_INCREMENT PRIMARY KEY", "DO 0", []],
   ["id INT", "DO 0", []],
-  ["id INT PRIMARY KEY", "UPDATE d.t SET v = 9 WHERE id = 2", [36174]],
+  ["id INT AUTO_INCREMENT PRIMARY KEY", "UPDATE d.t SET v = 9 WHERE id = 2", [36174]],
   ["id INT", "DELETE FROM d.t WHERE id = 2", [36174]],
 ])("a table with %s whose deletes are filtered is compared apart from its kept rows, after %s", async (id, damage, codes) => {
   const copied = `CREATE TABLE t (${id}, v INT); INSERT t VALUES (1, 1), (2, 2)`;

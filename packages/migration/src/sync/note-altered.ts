@@ -30,9 +30,10 @@ export async function noteAlteredTables(
       return altered.add(names, isRebuilt || tookLong(event, alter));
     }
     case "create index":
-    case "drop index":
-      if (alteration !== undefined && isOftenCopied(alteration.before)) altered.add(names, true);
-      return;
+    case "drop index": {
+      const isCopy = (alteration !== undefined && isOftenCopied(alteration.before)) || /\bCOPY\b|\bPRIMARY\b/i.test(event.sql);
+      return altered.add(names, isCopy || tookLong(event, undefined));
+    }
     case "rename table":
       // Only the swap of an online schema change alters a table, and its tool has copied every row.
       return altered.add(names, alteration !== undefined);

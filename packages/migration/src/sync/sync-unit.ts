@@ -290,9 +290,10 @@ class Syncer implements SyncUnit {
       { config, order, flavor, options: startOptions, copy, stored: stored.global, target, filter, start, warnings },
       signal,
     );
-    const former = isAnew ? stored.global?.position : undefined;
-    const formerServer = stored.global?.server ?? server;
-    const goesBack = former !== undefined && formerServer === server && comparePositions(start, former) < 0;
+    const formerServer = stored.global?.server ?? earlierCopy?.landmark?.owner ?? server;
+    // What an earlier run has brought into the target, if this one begins before that.
+    const former = isAnew && stored.global !== null ? stored.global.position : earlierCopy?.lowest;
+    const goesBack = former !== undefined && formerServer === server && start.file !== "" && comparePositions(start, former) < 0;
     if (isAnew && formerServer !== server) warnings.raise("replaced", () => dmErrors.sourceReplaced([formerServer, server]));
     if (goesBack) warnings.raise("replay", () => dmErrors.replayedChanges([formatPosition(former)]));
     const durationMs = startOptions.safeModeDurationMs;

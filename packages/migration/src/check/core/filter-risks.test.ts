@@ -32,7 +32,7 @@ test.each([
   ["SET NULL", ["*: delete"], 0, 1],
   ["RESTRICT", ["c: all"], 0, 0],
 ])("ON DELETE %s with the filters %j: %i warnings, and %i if the source logs cascades", (action, ignored, unlogged, logged) => {
-  const child = `(n int PRIMARY KEY, id int, FOREIGN KEY (id) REFERENCES p (id) ON DELETE ${action})`;
+  const child = `(n int AUTO_INCREMENT PRIMARY KEY, id int, FOREIGN KEY (id) REFERENCES p (id) ON DELETE ${action})`;
   expect([risks(child, ignored).length, risks(child, ignored, true).length]).toEqual([unlogged, logged]);
 });
 
@@ -45,7 +45,8 @@ test("a row without a key is not found after a filtered update", () => {
 test("a kept row is in the way of a new one with its unique value", () => {
   expect(risks("(id int PRIMARY KEY, mail int UNIQUE)", ["c: delete"])).toEqual([expect.stringContaining("a unique value")]);
   expect(risks("(id int PRIMARY KEY, mail int UNIQUE)", ["c: all dml"])).toEqual([]);
-  expect(risks("(id int PRIMARY KEY, mail int)", ["c: delete"])).toEqual([]);
+  expect(risks("(code int PRIMARY KEY)", ["c: delete"])).toEqual([expect.stringContaining("a unique value")]);
+  expect(risks("(id int AUTO_INCREMENT PRIMARY KEY, mail int)", ["c: delete"])).toEqual([]);
 });
 
 test("a replaced row vanishes if only inserts are filtered", () => {
@@ -54,19 +55,20 @@ test("a replaced row vanishes if only inserts are filtered", () => {
 });
 
 test("a row filter finds accented text that the source does not", () => {
-  const table = "(id int PRIMARY KEY, location text)";
+  const table = "(id int AUTO_INCREMENT PRIMARY KEY, location text)";
   expect(risks(table, ["c: some"], false, "instr (location, 'E') > 0")).toEqual([expect.stringContaining("ignores accents")]);
   expect(risks(table, ["c: some"], false, "location LIKE '%E%'")).toEqual([]);
 });
 
 test("a row filter takes an array for NULL", () => {
-  const of = (expression: string) => risks("(id int PRIMARY KEY, j json)", ["c: some"], false, expression);
+  const of = (expression: string) => risks("(id int AUTO_INCREMENT PRIMARY KEY, j json)", ["c: some"], false, expression);
   expect(of("JSON_VALUE(j, '$.a') IS NULL")).toEqual([expect.stringContaining("NULL for arrays")]);
   expect(of("JSON_VALUE(j, '$.a') = 'x'")).toEqual([]);
 });
 
 test("a row filter hashes text in another charset than the source does", () => {
-  const of = (expression: string) => risks("(id int PRIMARY KEY, x text CHARSET cp1251, y text)", ["c: some"], false, expression);
+  const of = (expression: string) =>
+    risks("(id int AUTO_INCREMENT PRIMARY KEY, x text CHARSET cp1251, y text)", ["c: some"], false, expression);
   expect(of("crc32(X) % 4 = 1")).toEqual([expect.stringContaining("in UTF-8, not in cp1251")]);
   expect([...of("hex(y) = '41'"), ...of("char_length(x) = 1")]).toEqual([]);
 });
@@ -87,7 +89,7 @@ test.each([
   ["Ignore", [], ".*", []],
 ] as const)("%s with the events %j and the pattern %s: %j", (action, events, pattern, gaps) => {
   const filters = [{ schemaPattern: "d", tablePattern: "", events, sqlPatterns: [pattern], action }];
-  const table = parseCreateTable("CREATE TABLE c (id int PRIMARY KEY)", { flavor: "mysql", schema: "d" });
+  const table = parseCreateTable("CREATE TABLE c (id int AUTO_INCREMENT PRIMARY KEY)", { flavor: "mysql", schema: "d" });
   const found = createFilterRisks({ filters, expressionFilters: [], caseSensitive: false }, () => true)(table, null, false);
   expect(found).toMatchObject(gaps.map((gap) => ({ detail: expect.stringContaining(gap) })));
 });

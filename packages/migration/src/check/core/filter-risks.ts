@@ -72,11 +72,9 @@ export function createFilterRisks(config: Filters, isMigrated: (schema: string, 
       ? ["it has no key, so after a filtered update, later changes do not find the row"]
       : [];
   };
-  const uniqueGaps = (source: TableDefinition, { indexes }: TableDefinition) =>
-    heldBack(source, "delete") !== "none" && indexes.filter(isUnique).length > 1 && heldBack(source, "insert") !== "all"
-      ? [
-          "its deletes are filtered, so a new row can take a unique value of a kept one, which stops the task, or in safe mode replaces that row",
-        ]
+  const uniqueGaps = (source: TableDefinition, there: TableDefinition) =>
+    heldBack(source, "delete") !== "none" && mayReuseKey(there, source) && heldBack(source, "insert") !== "all"
+      ? ["its deletes are filtered, so a new row can take a unique value of a kept one, which stops the task or replaces that row"]
       : [];
   const replaceGaps = (source: TableDefinition) =>
     heldBack(source, "insert") !== "none" && source.indexes.filter(isUnique).length > 1 && heldBack(source, "delete") !== "all"
@@ -120,6 +118,12 @@ export function createFilterRisks(config: Filters, isMigrated: (schema: string, 
         ...functionGaps(source),
       ]),
     ].map((gap) => dmErrors.filterGap([quoteTable(source.schema, source.name), gap]));
+}
+
+/** Numbers of a counter are not given out again. */
+function mayReuseKey({ indexes }: TableDefinition, { columns }: TableDefinition): boolean {
+  const isCounted = ({ parts }: IndexDefinition) => parts.some(({ column }) => findColumn(columns, column ?? "")?.autoIncrement === true);
+  return !indexes.filter(isUnique).every(isCounted);
 }
 
 function hasRowKey({ indexes, columns }: TableDefinition): boolean {

@@ -233,3 +233,14 @@ test("series of MariaDB take other Unix times in a default", () => {
   const server = (serverVersion: string) => ({ flavor: "mariadb", serverVersion, isTiDB: false }) as const;
   expect(versionRisks(table, null, server("11.8.9"), server("10.11.19"))).toMatchObject([{ code: 26135 }]);
 });
+
+test.each([
+  ["DATETIME", "23:59:59.999999", [26149]],
+  ["DATETIME(6)", "23:59:59.999999", []],
+  ["DATETIME", "00:00:00.000", []],
+])("between families, a %s with the bound %s gets %j", (type, time, expected) => {
+  const sql = `CREATE TABLE t (v ${type}) PARTITION BY RANGE COLUMNS(v) (PARTITION p VALUES LESS THAN ('2019-12-31 ${time}'))`;
+  const table = parseCreateTable(sql, { flavor: "mysql", schema: "d" });
+  expect(valueRisks(table, null, false, true).map(({ code }) => code)).toEqual(expected);
+  expect(valueRisks(table, null, false, false)).toEqual([]);
+});

@@ -17,6 +17,8 @@ import { generatedRisks } from "./generated-risks.ts";
 import { sessionRisks } from "./session-risks.ts";
 import { writeRisks } from "./write-risks.ts";
 
+const byColumns = /^\s*(?:RANGE|LIST)\s+COLUMNS\s*\(([^)]*)\)(.*)/is;
+
 /** `existing` is null if the target has no such table yet. */
 export function valueRisks(
   source: TableDefinition,
@@ -29,9 +31,17 @@ export function valueRisks(
   const risks = target.columns.flatMap((column) => columnRisks(column, source, existing, isTiDB, isOtherFamily));
   risks.push(...sessionRisks(source, target));
   if (isTiDB || isOtherFamily) risks.push(...writeRisks(source, target));
+  if (isOtherFamily && hasRoundedBound(target)) risks.push(dmErrors.roundedBound([table]));
   if (hasHiddenPeriod(source) || source.columns.some(isRowEnd)) risks.push(dmErrors.historyNotMigrated([table]));
   if (!isTiDB && /^(?:memory|heap)$/i.test(target.engine ?? "")) risks.push(dmErrors.memoryTable([table]));
   return risks;
+}
+
+/** Whether a partition's bound has more fractional seconds than one of its columns. */
+function hasRoundedBound({ partitioning = "", columns }: TableDefinition): boolean {
+  const [, names = "", values = ""] = byColumns.exec(partitioning) ?? [];
+  const digits = Math.max(0, ...[...values.matchAll(/:\d\d\.(\d*[1-9])0*'/g)].map(([, fraction = ""]) => fraction.length));
+  return columns.some(({ name, type }) => /time/.test(type.name) && (type.decimals ?? 0) < digits && mentions(names, name));
 }
 
 /** The part of `valueRisks` that is about this column of the target. */
@@ -68,8 +78,7 @@ export function memberRisks({ schema, name }: TableDefinition, existing: TableDe
 /** For a task with MySQL on either side, which reads such values anew in the charset of each session that opens the table. */
 export function partitionRisks(source: TableDefinition, existing: TableDefinition | null): CodedError[] {
   const { partitioning = "", columns } = existing ?? source;
-  const listed = /^\s*(?:RANGE|LIST)\s+COLUMNS\s*\(([^)]*)\)(.*)/is.exec(partitioning);
-  const [, names = "", values = ""] = listed ?? [];
+  const [, names = "", values = ""] = byColumns.exec(partitioning) ?? [];
   const hasOtherCharset = columns.some(({ name, type }) => mentions(names, name) && !/^(?:utf8|binary)/.test(type.charset ?? "binary"));
   const literals = values.match(/`[^`]*`|COMMENT = '(?:[^'\\]|\\.)*'|'(?:[^'\\]|\\.)*'/g) ?? [];
   const isMisread = hasOtherCharset && literals.some((text) => text.startsWith("'") && /[^\0-~]/.test(text));
