@@ -1,7 +1,7 @@
 import { startMariadb, startMysql } from "@skein/servers";
 import { expect, test } from "vitest";
 import { checkTask } from "../check/check-task.ts";
-import { catchUp, prepare, reportedDifferences } from "./testing/history.ts";
+import { catchUp, doubtsOf, prepare, reportedDifferences, warningsOf } from "./testing/history.ts";
 import { world } from "./testing/running-unit.ts";
 
 test("pt-online-schema-change may spell a table with capitals that the source ignores", async () => {
@@ -30,4 +30,17 @@ test.each([
       ALTER TABLE _t_gho ADD at TIMESTAMP; RENAME TABLE t TO _t_del, _t_gho TO t; DROP TABLE _t_del, _t_ghc`,
   });
   expect(differences).toEqual([]);
+});
+
+test("a cascading key that the tool adds is in doubt until the rows are found equal", async () => {
+  await using source = await startMariadb(world);
+  await using target = await startMariadb(world);
+  const history = (meanwhile: string) => ({
+    copied: "CREATE TABLE p (id INT PRIMARY KEY); CREATE TABLE c LIKE p; INSERT p VALUES (1), (2); INSERT c VALUES (1), (2)",
+    logged: `SET foreign_key_checks = 0; CREATE TABLE _c_new LIKE c; ALTER TABLE _c_new ADD CONSTRAINT f FOREIGN KEY (id) REFERENCES p (id) ON DELETE CASCADE;
+      CREATE TRIGGER pt_osc_d_c_ins AFTER INSERT ON c FOR EACH ROW REPLACE _c_new VALUES (NEW.id); INSERT _c_new SELECT id FROM c;
+      SET foreign_key_checks = 1; ${meanwhile}; SET foreign_key_checks = 0; RENAME TABLE c TO _c_old, _c_new TO c; DROP TABLE _c_old`,
+  });
+  expect(await doubtsOf(await prepare(source, target, history("DELETE FROM p WHERE id = 1")))).toMatchObject([{ code: 36147 }]);
+  expect(await warningsOf(await prepare(source, target, history("DO 0")))).toEqual([]);
 });

@@ -4,10 +4,11 @@ import { createSchemaTracker, type DdlStatement, type QueryEvent, quoteTable, ty
 import { dmErrors } from "../errors.ts";
 import { hasRows } from "../live/servers.ts";
 import { bytesOf } from "../target/core/meta-tables.ts";
+import { surplusKey } from "../target/row-warning-store.ts";
 import { sessionFacts } from "./core/ddl-session.ts";
 import { excerpt } from "./core/excerpt.ts";
 import { asAlter } from "./core/explicit-alter.ts";
-import { mayLoseRows, type ToolChange, type ToolDifference, toolDifferences } from "./core/tool-difference.ts";
+import { addsCascade, mayLoseRows, type ToolChange, type ToolDifference, toolDifferences } from "./core/tool-difference.ts";
 import type { PlaceName } from "./core/written-statement.ts";
 import type { DdlHandlerOptions } from "./ddl-options.ts";
 import type { DdlSteps } from "./ddl-steps.ts";
@@ -64,6 +65,11 @@ export async function checkToolValues(options: ToolValuesOptions, swap: ToolSwap
     break;
   }
 
+  // The count misses what the new key has cascaded in the shadow, since that is not logged.
+  if (changes.some(addsCascade) && (await hasRows(target, there, signal))) {
+    const problem = "its new foreign key may have cascaded in the tool's table during the run";
+    definitions.warnOfRows(surplusKey(quoteTable(to.schema, to.table)), () => dmErrors.toolValues([name, problem]));
+  }
   const hasMoreThan = (rows: number) => hasRows(target, `(SELECT 1 FROM ${there} LIMIT 1 OFFSET ${Math.max(0, rows)}) AS more`, signal);
   if (count !== undefined && eventFilter.decide({ schema: table.schema, table: table.name, eventType: "delete" }) === "do") {
     if (!(await hasMoreThan(count))) return;

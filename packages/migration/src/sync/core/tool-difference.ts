@@ -16,6 +16,7 @@ import {
 import { isUnique, uniqueKeys } from "../../shard/core/structure.ts";
 import { nameLiteral } from "../../target/core/meta-tables.ts";
 import { holdsAllValues } from "../../target/core/strictness.ts";
+import { isCascading } from "./foreign-key-roles.ts";
 
 export interface ToolChange {
   readonly before: TableDefinition;
@@ -59,6 +60,14 @@ export function mayLoseRows({ before, after, changes }: ToolChange): boolean {
     after.columns.some(({ name, check }) => check !== undefined && check !== named(before, name)?.check) ||
     uniqueKeys(after).some((key) => !oldKeys.includes(key))
   );
+}
+
+export function addsCascade({ before, after }: ToolChange): boolean {
+  const cascadesOf = ({ foreignKeys }: TableDefinition) =>
+    foreignKeys
+      .filter(({ onDelete, onUpdate }) => isCascading([onDelete, onUpdate]))
+      .map(({ columns, referencedTable, onDelete, onUpdate }) => JSON.stringify([columns, referencedTable, onDelete, onUpdate]));
+  return cascadesOf(after).some((key) => !cascadesOf(before).includes(key));
 }
 
 /** On which rows the table has. The values of columns are judged by the two definitions. */
