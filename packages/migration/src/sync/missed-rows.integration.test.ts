@@ -65,7 +65,7 @@ describe.each([
   test("a comparison that has to ignore rows of others leaves the warning of a lost delete", async () => {
     const config = await prepare(...pair(), {
       copied: "CREATE TABLE t (id INT PRIMARY KEY); INSERT t VALUES (1)",
-      logged: "DELETE FROM t",
+      logged: "DELETE FROM t; TRUNCATE t",
     });
     await pair()[1].sql("UPDATE d.t SET id = 2");
     const filters = [{ schemaPattern: "d", tablePattern: "t", events: ["truncate table"], sqlPatterns: [], action: "Ignore" as const }];
@@ -190,3 +190,17 @@ test.each([
     expect((await warningsOf({ ...config, ...rules })).map(({ code }) => code)).toEqual(codes);
   }
 });
+
+test.each([
+  ["DO 0", [36174]],
+  ["TRUNCATE t", []],
+])(
+  "a filter against TRUNCATE explains rows that only the target has once it has met one, also in later runs: %s",
+  async (logged, codes) => {
+    const filters = [{ schemaPattern: "d", tablePattern: "", events: ["truncate table"], sqlPatterns: [], action: "Ignore" as const }];
+    const config = { ...(await prepare(mariadb, mysql, { copied: "CREATE TABLE t (id INT PRIMARY KEY)", logged })), filters };
+    expect(await warningsOf(config)).toEqual([]);
+    await mysql.sql("INSERT d.t VALUES (1)");
+    expect((await warningsOf(config)).map(({ code }) => code)).toEqual(codes);
+  },
+);

@@ -9,6 +9,7 @@ import { isPlainName } from "../filter/core/name-pattern.ts";
 import type { TaskSubtasks } from "../shard/key-collisions.ts";
 import { textLiteral, textOf } from "../target/core/meta-tables.ts";
 import type { Target } from "../target/target.ts";
+import type { FilterEffects } from "./core/filter-effects.ts";
 import type { Tables } from "./tables.ts";
 
 interface Task {
@@ -16,15 +17,17 @@ interface Task {
   readonly subtasks: TaskSubtasks | undefined;
   readonly target: Target;
   readonly eventFilter: EventFilter;
+  readonly filterEffects: Pick<FilterEffects, "areIdle">;
   readonly tables: Pick<Tables, "originOf">;
 }
 
 /** Other tasks and sources, tables that are dropped or being added, and ignored statements leave such rows. */
 export async function mayHaveOthersRows(task: Task, { id, sources }: Pairing, signal: AbortSignal): Promise<boolean> {
-  const { config, subtasks, tables, eventFilter } = task;
+  const { config, subtasks, tables, eventFilter, filterEffects } = task;
   if (config.shardMode !== "" || ((await subtasks?.())?.length ?? 1) > 1) return true;
   const { isFiltered } = scopeOfTask(config);
-  if (sources.some(({ schema, name }) => eventFilter.hasRulesFor(schema, name) || isFiltered(schema, name))) return true;
+  if (sources.some(({ schema, name }) => (!filterEffects.areIdle && eventFilter.hasRulesFor(schema, name)) || isFiltered(schema, name)))
+    return true;
   if (sources.every((source) => nameOf(source) === id)) return false;
   const wasEmpty = config.mode === "all" && sources.every(({ schema, name }) => !tables.originOf(schema, name).hadRows);
   return !wasEmpty || !onlyRenamesSchemas(config) || (await hasOtherTasks(task, signal));

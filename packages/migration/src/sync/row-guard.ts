@@ -27,6 +27,7 @@ import type { TaskSubtasks } from "../shard/key-collisions.ts";
 import { comparedKey, surplusKey } from "../target/row-warning-store.ts";
 import type { Target } from "../target/target.ts";
 import type { AlteredTable, ComparisonQueue } from "./core/altered-tables.ts";
+import type { FilterEffects } from "./core/filter-effects.ts";
 import { mayHaveOthersRows } from "./others-rows.ts";
 import type { RowWarnings } from "./row-warnings.ts";
 import type { Tables } from "./tables.ts";
@@ -42,6 +43,7 @@ export interface RowGuardOptions {
   readonly isOtherFamily: boolean;
   readonly router: Router;
   readonly eventFilter: EventFilter;
+  readonly filterEffects: Pick<FilterEffects, "areIdle">;
   readonly tables: Pick<Tables, "isWanted" | "originOf">;
   readonly hasApplied: (position: Position) => boolean;
   /** Waits while the task is throttled. */
@@ -162,12 +164,15 @@ export class RowGuard {
       const wantsAll = hasParts && (isRebuilt || (isAltered && (await isSmallerThan(alteredRowsMax))));
       const isWhole = (wantsAll && table.hasShortRanges) || (await isSmallerThan(isAltered && !hasParts ? oneStatementRowsMax : undefined));
       const sample = isWhole ? undefined : wantsAll ? new SampleWindow({ hasAllKeys: true }) : this.#turnsOf(id).window;
+      const { areIdle } = this.#options.filterEffects;
       const sharesTarget = await mayHaveOthersRows(this.#options, pairing, signal);
       // One statement over a large table would keep the source's schema changes waiting, and every query behind them.
       const finding = isWhole || canBeSampled(table) ? await this.#compare(servers, pairing, { sample, sharesTarget }, signal) : "unknown";
       const isToCount = finding === "unknown" && sample?.turn === 0 && this.#options.warnings.get(comparedKey(id)) === null;
       const counts = isToCount ? await this.#count(servers, pairing, sharesTarget, signal) : null;
       await this.#caughtUp(servers, signal);
+      // A filter has kept rows meanwhile.
+      if (areIdle !== this.#options.filterEffects.areIdle) return await this.#examine(servers, pairing, marks, signal);
       if (counts !== null && marks.every((mark) => this.#options.altered.isCurrent(mark))) await this.#reportCounts(id, counts, signal);
       this.#failures.delete(id);
       return isRebuilt && !hasParts && !isWhole && finding === "unknown" ? this.#unseen(id) : finding;

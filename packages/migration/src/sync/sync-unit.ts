@@ -34,6 +34,7 @@ import { openTarget, type Target } from "../target/target.ts";
 import type { Unit, UnitStatus } from "../unit.ts";
 import { Applier } from "./applier.ts";
 import { ComparisonQueue } from "./core/altered-tables.ts";
+import { FilterEffects } from "./core/filter-effects.ts";
 import { LogOrder } from "./core/log-order.ts";
 import type { Operators } from "./core/operators.ts";
 import { PositionGuard } from "./core/position-guard.ts";
@@ -335,7 +336,9 @@ class Syncer implements SyncUnit {
       safeUntil,
       safeUntilSeconds: durationMs === null ? null : (await sourceSeconds(source, signal)) + durationMs / 1000,
     });
-    const eventFilter = createEventFilter(config.filters, { caseSensitive });
+    const wereIdle = stored.global === null || stored.global.areFiltersIdle === true;
+    const filterEffects = new FilterEffects(config, wereIdle, (areFiltersIdle) => store.keep({ areFiltersIdle }));
+    const eventFilter = filterEffects.watch(createEventFilter(config.filters, { caseSensitive }));
     const filterZone =
       config.timezone !== "" || config.expressionFilters.length === 0 ? config.timezone : await defaultZone(target, signal);
     const expressionFilter = createExpressionFilter(config.expressionFilters, {
@@ -486,7 +489,7 @@ class Syncer implements SyncUnit {
     const tracked = (schema: string, table: string) => (shards?.holds.isEmpty === false ? null : tables.current(schema, table));
     const replication = { tracked, target, foldName, router, filter, tables, filterRisks, hasApplied, isSharded: shards !== null };
     const { subtasks, pace } = this.#options;
-    const watched = { world, log, config, subtasks, warnings, target, router, eventFilter, tables, hasApplied, pace };
+    const watched = { world, log, config, subtasks, warnings, target, router, eventFilter, filterEffects, tables, hasApplied, pace };
     const rowGuard =
       altered === null ? null : new RowGuard({ ...watched, altered, isOtherFamily: flavor !== target.flavor }, this.#rowGuard);
     this.#rowGuard = rowGuard;

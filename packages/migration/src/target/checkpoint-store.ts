@@ -34,6 +34,8 @@ export interface KeptFacts {
   /** See `TemporaryTables`. */
   readonly temporaryTables?: readonly string[];
   readonly alteredTables?: readonly AlteredTable[];
+  /** See `FilterEffects`. */
+  readonly areFiltersIdle?: boolean;
   /** The `task-mode` of the run that wrote it. */
   readonly mode?: string;
 }
@@ -89,6 +91,7 @@ interface StoredFacts {
   readonly landmark?: Landmark | undefined;
   readonly temporaryTables?: readonly string[] | undefined;
   readonly alteredTables?: readonly AlteredTable[] | undefined;
+  readonly areFiltersIdle?: true | undefined;
   readonly mode?: string | undefined;
 }
 
@@ -96,11 +99,12 @@ function storedPosition(position: Position | null = null): StoredPosition | unde
   return position === null ? undefined : [position.file, String(position.offset), position.gtidSet?.toString() ?? ""];
 }
 
-/** The `table_info` of a global row, with the tables that another such row has yet to compare. Null if that has none. */
+/** The `table_info` of a global row, with what another such row knows about comparing its tables. Null if that adds nothing. */
 export function withAlteredTablesOf(own: string, other: string): string | null {
   const [facts, more] = [own, other].map((text) => JSON.parse(text) as StoredFacts | null);
-  if (more?.alteredTables === undefined) return null;
-  return JSON.stringify({ ...facts, alteredTables: [...(facts?.alteredTables ?? []), ...more.alteredTables] });
+  const areFiltersIdle = facts?.areFiltersIdle && more?.areFiltersIdle;
+  if (more?.alteredTables === undefined && areFiltersIdle === facts?.areFiltersIdle) return null;
+  return JSON.stringify({ ...facts, areFiltersIdle, alteredTables: [...(facts?.alteredTables ?? []), ...(more?.alteredTables ?? [])] });
 }
 
 /** `server`: the source at hand, to be kept with its positions. */
@@ -161,6 +165,7 @@ export function createCheckpointStore(target: Target, flavor: "mysql" | "mariadb
             ...(facts?.landmark && { landmark: facts.landmark }),
             ...(facts?.temporaryTables && { temporaryTables: facts.temporaryTables }),
             ...(facts?.alteredTables && { alteredTables: facts.alteredTables }),
+            ...(facts?.areFiltersIdle && { areFiltersIdle: true }),
             ...(facts?.mode && { mode: facts.mode }),
           };
         } else {
@@ -188,6 +193,7 @@ export function createCheckpointStore(target: Target, flavor: "mysql" | "mariadb
         landmark: kept.landmark,
         temporaryTables: kept.temporaryTables?.length === 0 ? undefined : kept.temporaryTables,
         alteredTables: kept.alteredTables?.length === 0 ? undefined : kept.alteredTables,
+        areFiltersIdle: kept.areFiltersIdle === true || undefined,
         mode: kept.mode,
       };
       return upsert("", "", position, safe, server === null ? null : JSON.stringify(facts), true);

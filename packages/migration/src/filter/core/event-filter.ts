@@ -121,6 +121,12 @@ const aliases: Readonly<Record<string, string>> = {
 
 export const eventNames: ReadonlySet<string> = new Set([...dml, ...ddl, ...Object.keys(groups)]);
 
+/** Whether the rule can keep an insert, update or delete from the target. */
+export function concernsRows({ action, events }: Pick<EventFilterRule, "action" | "events">): boolean {
+  const named = events.flatMap((event) => expand(event));
+  return action === "Do" || (action === "Ignore" && dml.some((change) => named.includes(change)));
+}
+
 /** Names that do not exist; the configuration that has them is refused. */
 export function unknownEvents(events: readonly string[]): string[] {
   return events.filter((event) => !eventNames.has(event.toLowerCase().trim()));
