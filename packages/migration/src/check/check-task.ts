@@ -33,7 +33,7 @@ import { checkRowImages, readTablePairs } from "./row-image-check.ts";
 import { collidingKeys } from "./shard-keys.ts";
 import { open, readGrants, readSource, type Source, unreadableSchemas, variable } from "./source-facts.ts";
 import { structureProblems } from "./structure-check.ts";
-import { overlapRisks, skippedLogRisks } from "./target-contents.ts";
+import { cutoverRisks, overlapRisks, skippedLogRisks } from "./target-contents.ts";
 
 export interface CheckOutcome {
   readonly passed: boolean;
@@ -457,16 +457,17 @@ function structureItems(
         for (const [name, { length }] of shardMode === "" && doesSync(first.subtask) ? groups : [])
           if (length > 1)
             problems.push(...warn(`${length} tables are merged into ${name}: without \`shard-mode\`, a schema change of one affects all`));
-        const overlaps = first.subtask.mode === "dump" ? [] : sources.flatMap((source) => overlapRisks(source, started.filter(doesSync)));
+        const ofTask = first.subtask.mode === "dump" ? [] : sources.flatMap((source) => overlapRisks(source, started.filter(doesSync)));
         for (const source of sources) {
           problems.unshift(...(await ownSqlProblems(source, target, signal)));
-          const { mode, meta } = source.subtask;
-          if (removesMeta && mode === "incremental" && meta === null && startTime === "")
-            problems.unshift(...(await skippedLogRisks(source, target, signal)).flatMap(({ message }) => warn(message)));
-          if (mode === "all") problems.unshift(...unevenSelection(source));
+          if (source.subtask.mode === "all") problems.unshift(...unevenSelection(source));
           if (isCopying) problems.unshift(...(await dumperProblems(source, target, signal)));
         }
-        return [...overlaps.flatMap(({ message }) => warn(message)), ...problems];
+        const placed = sources.flatMap(({ subtask }) => (subtask.meta !== null || startTime !== "" ? subtask.sourceId : []));
+        if (removesMeta && first.subtask.mode === "incremental")
+          ofTask.unshift(...(await skippedLogRisks(first.subtask, placed, target, signal)));
+        for (const source of removesMeta ? [] : sources) ofTask.unshift(...(await cutoverRisks(source, target, signal)));
+        return [...ofTask.flatMap(({ message }) => warn(message)), ...problems];
       },
     },
   ];

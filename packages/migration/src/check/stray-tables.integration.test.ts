@@ -56,4 +56,6 @@ test("they warn if --remove-meta makes an incremental task jump from its checkpo
   expect(await warns(null, true)).toBe(false);
   await catchUp(config);
   expect([await warns(null, true), await warns(null, false), await warns(config.meta, true)]).toEqual([true, false, false]);
+  const { text } = await checkTask(world, [{ ...config, sourceId: "other" }], { removesMeta: true });
+  expect(text, "the sources that do not start lose their checkpoints too").toContain(`checkpoint of ${config.sourceId} at`);
 });

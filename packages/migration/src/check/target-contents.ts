@@ -9,6 +9,7 @@ import { loadScopes } from "../live/saved-scopes.ts";
 import { hasRows, metaName } from "../live/servers.ts";
 import type { NameFolding } from "../sync/server-defaults.ts";
 import { readForeignKeys } from "../target/foreign-keys.ts";
+import { cutoverKey, warningQuery } from "../target/row-warning-store.ts";
 import type { Source } from "./source-facts.ts";
 
 type Server = Pick<Connection, "query">;
@@ -66,15 +67,27 @@ export async function outsideChildRisks(
   return risks;
 }
 
-/** For an `incremental` task that is to forget its checkpoint, and names no position. */
-export async function skippedLogRisks({ subtask }: Source, target: Connection, signal: AbortSignal): Promise<CodedError[]> {
-  const own = `id = ${quoteText(subtask.sourceId)} AND is_global`;
+/** The warning of a cutover that has stopped an earlier run of the task. */
+export async function cutoverRisks({ subtask }: Source, target: Connection, signal: AbortSignal): Promise<CodedError[]> {
+  const stored = await rowsOrNone(target, warningQuery(subtask, cutoverKey), signal);
+  return stored.map(() => dmErrors.checkpointBeforeCutover([]));
+}
+
+/** For an `incremental` task that is to forget the checkpoints of all its sources. `placed` are those that are given a position. */
+export async function skippedLogRisks(
+  subtask: SubtaskConfig,
+  placed: readonly string[],
+  target: Connection,
+  signal: AbortSignal,
+): Promise<CodedError[]> {
   const known = await rowsOrNone(
     target,
-    `SELECT binlog_name, binlog_pos FROM ${metaName(subtask, "syncer_checkpoint")} WHERE ${own}`,
+    `SELECT id, binlog_name, binlog_pos FROM ${metaName(subtask, "syncer_checkpoint")} WHERE is_global`,
     signal,
   );
-  return known.map(([file, offset]) => dmErrors.checkpointForgotten([subtask.sourceId, `(${file}, ${offset})`]));
+  return known.flatMap(([id, file, offset]) =>
+    placed.includes(id ?? "") ? [] : dmErrors.checkpointForgotten([id ?? "", `(${file}, ${offset})`]),
+  );
 }
 
 /** What the records of an earlier copy keep the task from copying. */

@@ -4,6 +4,8 @@ import { join } from "node:path";
 import { nodeWorld } from "@skein/base";
 import { createServer, type Message, type RpcServer } from "@skein/rpc";
 import { afterAll, beforeAll, beforeEach, describe, expect, test } from "vitest";
+import { withEnds } from "../config/exported-ends.ts";
+import { dmErrors } from "../errors.ts";
 import { masterWire } from "../wire/wire.ts";
 import { runDmctl } from "./dmctl.ts";
 
@@ -212,6 +214,24 @@ describe("dmctl", () => {
     expect((await dmctl(["config", "import", "-p", join(folder, "nodir")])).stderr).toBe(
       `Error: config directory \`${join(folder, "nodir")}\` not exists\n`,
     );
+  });
+
+  test("an import restores each source's end, and leaves out a task that a cutover has stopped", async () => {
+    const ends = [{ sourceId: "s1", until: "bin.000001:4" }, { sourceId: "s2" }];
+    const path = join(folder, "ends");
+    answers["ListTaskConfigs"] = { result: true, taskConfigs: { old: taskText } };
+    await dmctl(["config", "export", "-p", path]);
+    answers["ListTaskConfigs"] = { result: true, taskConfigs: { t1: withEnds(taskText, ends) } };
+    expect((await dmctl(["config", "export", "-p", path])).stdout).toContain("also has old.yaml");
+    answers["StartTask"] = { result: true };
+    await dmctl(["config", "import", "-p", path]);
+    expect(asked.slice(-2)).toMatchObject([
+      { method: "StartTask", request: { sources: ["s1"], until: "bin.000001:4" } },
+      { method: "StartTask", request: { sources: ["s2"], until: "" } },
+    ]);
+    answers["CheckTask"] = { result: true, msg: dmErrors.checkpointBeforeCutover([]).message };
+    expect((await dmctl(["config", "import", "-p", path])).stdout).toContain("not started: a cutover");
+    expect(asked.at(-1)).toMatchObject({ method: "CheckTask" });
   });
 
   test("does not write a name that would leave the folder", async () => {

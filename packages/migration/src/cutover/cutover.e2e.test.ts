@@ -220,6 +220,6 @@ test("another task's cutover names a way back for the same database, a source th
 test("a task that is started again by hand after its way back has run gets a warning", async () => {
   const { dmctl, shows, startTask } = migration;
   for (const task of ["t", "t-back"]) await dmctl(`stop-task ${task}`);
-  expect(await startTask((text) => text)).toMatchObject({ result: true });
+  expect(await startTask((text) => text)).toMatchObject({ result: true, checkResult: expect.stringContaining("[code=36194:") });
   await shows("query-status t", "36194");
 });

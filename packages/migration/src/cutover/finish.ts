@@ -4,7 +4,7 @@ import { formatPosition } from "@skein/mysql";
 import { positionOf } from "../compare/change-log.ts";
 import { openTaskComparison } from "../compare/task-comparison.ts";
 import { dmErrors } from "../errors.ts";
-import { createRowWarningTable, warningStatement } from "../target/row-warning-store.ts";
+import { createRowWarningTable, cutoverKey, warningStatement } from "../target/row-warning-store.ts";
 import { describeRecord } from "./record.ts";
 import type { RunContext } from "./run-context.ts";
 import { startWayBack } from "./way-back.ts";
@@ -26,7 +26,7 @@ export async function finish(run: RunContext, signal: AbortSignal): Promise<void
     await store.save(record);
     progress.phase = "finishing";
     await faults.at("cutover:finishing");
-    if (record.wayBack !== null && !record.back) await storeRestartWarning(run, signal);
+    await storeRestartWarning(run, signal);
     if (record.wayBack !== null) await startWayBack(run, record.wayBack, signal);
     await faults.at("cutover:finished");
     await store.save({ ...record, phase: "done", previous: null });
@@ -36,8 +36,8 @@ export async function finish(run: RunContext, signal: AbortSignal): Promise<void
   progress.verdict = "equal";
 }
 
-/** For whoever starts the task again by hand. A return gives it new records. */
+/** For whoever starts the task again, perhaps in a cluster that knows nothing of the cutover. A return gives it new records. */
 async function storeRestartWarning({ task: { subtasks }, servers }: RunContext, signal: AbortSignal): Promise<void> {
-  for (const sql of [createRowWarningTable(subtasks[0]), warningStatement(subtasks[0], "way back", dmErrors.checkpointBeforeCutover([]))])
+  for (const sql of [createRowWarningTable(subtasks[0]), warningStatement(subtasks[0], cutoverKey, dmErrors.checkpointBeforeCutover([]))])
     await servers.target.pool.execute(sql, signal);
 }

@@ -1,6 +1,6 @@
 /** Warnings that rows may differ, as stored in the target. The table exists only once there has been one. */
 import { CodedError, type CodedErrorFields, hexDigest, type World } from "@skein/base";
-import type { Pool } from "@skein/mysql";
+import { type Pool, quoteTable, quoteText } from "@skein/mysql";
 import type { SubtaskConfig } from "../config/subtask-config.ts";
 import { metaTable, metaTableOptions, textLiteral, textOf } from "./core/meta-tables.ts";
 import type { Target } from "./target.ts";
@@ -21,6 +21,9 @@ export const comparedKey = (id: string): string => `${id} compared`;
 /** The same for a warning that the target may have too many rows. A comparison that has to ignore such rows leaves it. */
 export const surplusKey = (id: string): string => `${id} surplus`;
 
+/** Of the warning that a cutover leaves with the records of the task that it has stopped. */
+export const cutoverKey = "way back";
+
 type Queries = Pick<Pool, "query">;
 
 const rowWarningTable = ({ metaSchema, name }: WarningPlace): string => metaTable(metaSchema, name, "row_warning");
@@ -36,9 +39,16 @@ export function createRowWarningTable(place: WarningPlace): string {
 ) ${metaTableOptions}`;
 }
 
+const digestOf = (key: string): string => textLiteral(hexDigest("sha256", Buffer.from(key)));
+
+/** Gives a row if the warning is stored. For a connection in "text" mode. */
+export function warningQuery({ metaSchema, name, sourceId }: WarningPlace, key: string): string {
+  return `SELECT 1 FROM ${quoteTable(metaSchema, `${name}_row_warning`)} WHERE id = ${quoteText(sourceId)} AND digest = ${digestOf(key)}`;
+}
+
 /** Null removes the warning. */
 export function warningStatement(place: WarningPlace, key: string, warning: CodedError | null): string {
-  const [table, id, digest] = [rowWarningTable(place), textLiteral(place.sourceId), textLiteral(hexDigest("sha256", Buffer.from(key)))];
+  const [table, id, digest] = [rowWarningTable(place), textLiteral(place.sourceId), digestOf(key)];
   if (warning === null) return `DELETE FROM ${table} WHERE id = ${id} AND digest = ${digest}`;
   const { code, scope, level, detail, rawCause, workaround } = warning;
   const fields: CodedErrorFields = { code, class: warning.class, scope, level, detail, rawCause, workaround };

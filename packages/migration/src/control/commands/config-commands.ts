@@ -1,3 +1,4 @@
+import { startsOf } from "../../config/exported-ends.ts";
 import { type Command, type CommandContext, ControlError, ShowHelp, wrongUse } from "../command.ts";
 import { openError, textOfFile } from "../files.ts";
 
@@ -87,6 +88,9 @@ async function exportConfigs(context: CommandContext): Promise<void> {
   for (const [name, text] of sources) await disk.writeFileAtomic(`${folder}/sources/${fileName(name)}.yaml`, text, { mode: 0o600 });
   if (Object.keys(relayWorkers).length > 0)
     await disk.writeFileAtomic(`${folder}/relay_workers.json`, JSON.stringify(relayWorkers), { mode: 0o600 });
+  const written = new Set(tasks.map(([name]) => `${name}.yaml`));
+  const stale = (await disk.list(`${folder}/tasks`)).filter((name) => /\.ya?ml$/.test(name) && !written.has(name));
+  if (stale.length > 0) context.print(`Warning: \`${folder}/tasks\` also has ${stale.join(", ")}, which an import would start.\n`);
   context.print(`export configs to directory \`${folder}\` succeed\n`);
 }
 
@@ -140,11 +144,8 @@ async function importConfigs(context: CommandContext): Promise<void> {
   }
   context.print("start creating tasks\n");
   for (const [at, path] of tasks.entries()) {
-    const answer = await context.call("StartTask", { task: await read(path), file: path });
-    tolerate(answer, `task config ${path}`);
-    context.print(`  ${at + 1}/${tasks.length} ${path}\n`);
-    const { checkResult } = answer;
-    if (typeof checkResult === "string" && checkResult.includes('"warn"')) context.print(`${checkResult}\n`);
+    const remarks = await importTask(context, await read(path), path);
+    context.print(`  ${at + 1}/${tasks.length} ${path}\n${remarks}`);
   }
 
   const relayFile = `${folder}/relay_workers.json`;
@@ -159,6 +160,20 @@ async function importConfigs(context: CommandContext): Promise<void> {
     );
   }
   context.print(`import configs from directory \`${folder}\` succeed\n`);
+}
+
+/** Returns what the operator has to know. Only the target may remember a cutover, which the prechecks then report as 36194. */
+async function importTask(context: CommandContext, task: string, file: string): Promise<string> {
+  if (String((await context.call("CheckTask", { task, file }))["msg"]).includes("[code=36194:"))
+    return "  not started: a cutover has stopped this task, and it would overwrite the side in use. To run it anyway, use `start-task`\n";
+  const warnings = new Set<string>();
+  for (const start of startsOf(task)) {
+    const answer = await context.call("StartTask", { task, file, ...start });
+    tolerate(answer, `task config ${file}`);
+    const { checkResult } = answer;
+    if (typeof checkResult === "string" && checkResult.includes('"warn"')) warnings.add(`${checkResult}\n`);
+  }
+  return [...warnings].join("");
 }
 
 /** An existing item was imported earlier. Any other error stops the import. */

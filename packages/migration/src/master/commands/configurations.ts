@@ -3,6 +3,7 @@
 import { Secret } from "@skein/base";
 import { textOf } from "@skein/metastore";
 import type { PasswordCipher } from "../../config/crypto.ts";
+import { withEnds } from "../../config/exported-ends.ts";
 import { maskUrlSecrets } from "../../config/object-url.ts";
 import type { SourceConfig } from "../../config/source-config.ts";
 import { sourceToYaml } from "../../config/source-yaml.ts";
@@ -80,10 +81,10 @@ export function configurationCommands(
       async () => {
         const { state } = await context.leader();
         const taskConfigs = Object.fromEntries(
-          taskNames(state).map((task) => [
-            task,
-            taskToYaml(subtasksOf(state, task, sourcesOfTask(state, task), decrypt), exported(cipher, context.secretKey)),
-          ]),
+          taskNames(state).map((task) => {
+            const subtasks = subtasksOf(state, task, sourcesOfTask(state, task), decrypt);
+            return [task, withEnds(taskToYaml(subtasks, exported(cipher, context.secretKey)), subtasks)];
+          }),
         );
         return { result: true, msg: "", taskConfigs };
       },
