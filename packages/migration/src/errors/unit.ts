@@ -418,6 +418,12 @@ export const unitErrors = {
     "Please `stop-task`, and start it at a later point, or without --start-time to continue from its checkpoint. `validation repair --all-rows` mends older rows.",
     { mayHeal: false, needsResume: false },
   ),
+  missedInstruction: syncUnit(
+    36196,
+    (position: string) => `\`binlog skip\`, \`replace\` or \`inject\` for ${position} had no effect, since no schema change begins there`,
+    "Please check what the target has got instead, and correct it by hand. `validation clear-warnings` removes this warning.",
+    { level: "medium" },
+  ),
   filteredRows: syncUnit(
     36172,
     (table: string, former: string) => `${table} got the rows of ${former}, whose changes a filter kept from the target`,
@@ -477,8 +483,9 @@ export const unitErrors = {
   ),
   checkpointBeforeCutover: syncUnit(
     36194,
-    () => "the task continues from before its cutover, so it repeats in the target what the way back wrote to the source",
-    "Please run `validation repair --all-rows` once it is synced, or empty the target's tables and use `start-task --remove-meta`.",
+    () =>
+      "the task continues from before its cutover, so it may overwrite the side in use, and repeats there what a way back wrote to the source",
+    "If the application uses the target, please use `stop-task`. Otherwise run `validation repair --all-rows` once it is synced, or empty the target's tables and use `start-task --remove-meta`.",
     { level: "high" },
   ),
   rowCountsDiffer: syncUnit(

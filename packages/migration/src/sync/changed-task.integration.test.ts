@@ -10,7 +10,7 @@ import { listWarnings } from "../target/row-warning-store.ts";
 import { testSubtask } from "../testing/subtask.ts";
 import { twoRows } from "./testing/corner-histories.ts";
 import { catchUp, doubtsOf, dumpAndLoad, prepare, warningsOf } from "./testing/history.ts";
-import { expectEqual, never, start, world } from "./testing/running-unit.ts";
+import { comparedWarnings, expectEqual, never, start, synced, world } from "./testing/running-unit.ts";
 
 const servers = new AsyncDisposableStack();
 let mariadb: DatabaseServer;
@@ -252,6 +252,8 @@ test.each([
   ["ALTER IGNORE TABLE t ADD UNIQUE (v)", /36061.*other duplicates/],
   ["SET sql_mode = ''; ALTER TABLE t MODIFY s VARCHAR(3)", /10006.*column 's'/],
   ["SET sql_mode = ''; ALTER TABLE t MODIFY s VARCHAR(20)", null],
+  ["SET sql_mode = ''; ALTER TABLE t MODIFY s VARCHAR(70000)", null],
+  ["ALTER IGNORE TABLE t ADD CHECK (k > 1)", /36061.*break the new rule/],
   ["ALTER TABLE t MODIFY k INT AUTO_INCREMENT", null],
   ["ALTER IGNORE TABLE t ADD KEY (v)", null],
 ])("a row that a filter has kept is not changed by %s", async (alter, problem) => {
@@ -285,4 +287,30 @@ test("an operator's statement passes the filter that stopped the task, but has t
   }
   await catchUp({ ...config, blockAllowList: usual.blockAllowList });
   expect(await other.sql("SHOW COLUMNS FROM d.t")).toHaveLength(1);
+});
+
+test("rows that an ignored TRUNCATE has kept are not cut by a lenient ALTER", async () => {
+  const copied = "CREATE TABLE t (k INT PRIMARY KEY, s VARCHAR(9)); INSERT t VALUES (1, 'abcdefgh')";
+  const config = await prepare(mariadb, other, { copied, logged: "TRUNCATE t; SET sql_mode = ''; ALTER TABLE t MODIFY s VARCHAR(3)" });
+  await expect(catchUp({ ...config, filters: [ruleFor(["truncate table"], "Ignore")] })).rejects.toThrow(/10006.*column 's'/);
+});
+
+test.each([
+  ["TRUNCATE d.t", 1, []],
+  ["DELETE FROM d.t", 0, [36196]],
+])("`binlog skip` at the start of the transaction of %s leaves %i rows, and the warnings %j", async (statement, rows, codes) => {
+  const config = await prepare(mariadb, other, { copied: "CREATE TABLE t (k INT PRIMARY KEY); INSERT t VALUES (1)", logged: "DO 0" });
+  const running = start(config);
+  try {
+    await synced(running, config);
+    const [end] = await mariadb.sql("SHOW MASTER STATUS");
+    const binlogPos = `${end?.["File"]}:${end?.["Position"]}`;
+    await running.unit.handleError({ op: "Skip", binlogPos, sqls: [] });
+    await mariadb.sql(statement);
+    await synced(running, config);
+    expect((await comparedWarnings(running)).map(({ code }) => code)).toEqual(codes);
+  } finally {
+    await running.kill();
+  }
+  expect(await other.sql("SELECT * FROM d.t")).toHaveLength(rows);
 });

@@ -11,6 +11,7 @@ import type { SourceShards } from "../shard/source-shards.ts";
 import type { TaskTable } from "../shard/task-tables.ts";
 import type { Target } from "../target/target.ts";
 import type { ComparisonQueue } from "./core/altered-tables.ts";
+import type { FilterEffects } from "./core/filter-effects.ts";
 import type { Operators } from "./core/operators.ts";
 import type { ShadowRows } from "./core/shadow-rows.ts";
 import type { TemporaryTables } from "./core/temporary-tables.ts";
@@ -40,6 +41,7 @@ export interface DdlHandlerOptions {
   readonly expressionFilter: ExpressionFilter;
   /** The task omits some of the table's rows or changes. */
   readonly isFiltered: (schema: string, table: string) => boolean;
+  readonly filterEffects: Pick<FilterEffects, "areIdle">;
   readonly router: Router;
   readonly online: OnlineDdl | null;
   readonly shadowRows: ShadowRows;

@@ -100,7 +100,7 @@ export class DdlHandler {
   async handle(given: QueryEvent, place: EventPlace, signal: AbortSignal): Promise<DdlOutcome> {
     const { shards, definitions, temporary } = this.#options;
     const written = new LoggedDdl(this.#options, await correctGeneratedCreate(this.#options, given, signal));
-    const event = strictForFilteredRows(this.#options, written);
+    const event = await strictForFilteredRows(this.#options, written, signal);
     const logged = event === written.event ? written : new LoggedDdl(this.#options, event);
     this.#isReady = false;
     const { outline } = logged;

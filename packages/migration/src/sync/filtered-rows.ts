@@ -6,14 +6,17 @@ import {
   quoteTable,
   type StatementOutline,
   schemaOfName,
+  splitStatement,
   statementRenames,
   statementTables,
 } from "@skein/mysql";
 import { dmErrors } from "../errors.ts";
 import { hasRows } from "../live/servers.ts";
 import { retiredBy } from "../shard/core/change.ts";
+import { valueLoss } from "../shard/core/value-loss.ts";
 import { bytesOf } from "../target/core/meta-tables.ts";
 import { nullWhenClosed } from "../target/target-errors.ts";
+import { sessionFacts } from "./core/ddl-session.ts";
 import { excerpt } from "./core/excerpt.ts";
 import { isCascading } from "./core/foreign-key-roles.ts";
 import { renamesOf } from "./core/rename-evidence.ts";
@@ -90,13 +93,21 @@ export async function refuseAlterOfFilteredRows(
 /** Both families have it at this bit. */
 const strictAllTables = 1n << 22n;
 
-/** A lenient ALTER would cut or replace the values of rows that only the target has, so there it runs in strict mode. */
-export function strictForFilteredRows({ isFiltered }: DdlHandlerOptions, logged: LoggedDdl): QueryEvent {
+/** A lenient ALTER that narrows a column would cut or replace the values of rows that only the target has, so there it runs in strict mode. */
+export async function strictForFilteredRows(options: DdlHandlerOptions, logged: LoggedDdl, signal: AbortSignal): Promise<QueryEvent> {
+  const { isFiltered, eventFilter, filterEffects, tables, router, flavor, collationNames } = options;
   const { event, outline, sqlMode } = logged;
   const [table] = outline?.what === "alter table" && !sqlMode.includes("STRICT_") ? concernedNames(outline, event.schema) : [];
-  if (table === undefined || !isFiltered(table.schema, table.name)) return event;
-  const converts = logged.tryStatements()?.some((statement) => statement.kind === "alterTable" && statement.changes.some(convertsValues));
-  return converts === false ? event : { ...event, sqlMode: (event.sqlMode ?? 0n) | strictAllTables };
+  if (table === undefined || !tables.isWanted(table.schema, table.name)) return event;
+  const { schema, name } = table;
+  if (!isFiltered(schema, name) && (filterEffects.areIdle || !eventFilter.hasRulesFor(schema, name))) return event;
+  const route = router.route(schema, name);
+  const there = await tables.presentTargetDefinition(route.schema, route.table, signal).catch(nullWhenClosed);
+  const conversions = (logged.tryStatements() ?? [])
+    .flatMap(splitStatement)
+    .filter((part) => part.kind === "alterTable" && part.changes.some(convertsValues));
+  const narrows = there !== null && valueLoss(conversions, there, flavor, sessionFacts(event, collationNames)) !== null;
+  return narrows ? { ...event, sqlMode: (event.sqlMode ?? 0n) | strictAllTables } : event;
 }
 
 /** For a statement that a filter ignores. The source's parents lose these children, and the target's do not. */

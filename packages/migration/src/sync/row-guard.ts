@@ -156,6 +156,9 @@ export class RowGuard {
     const { id, table } = pairing;
     // The task filters its rows, or it has a warning about its definition.
     if (table === null) return "unknown";
+    // A parent's filtered delete leaves references that the source has set to NULL.
+    const { isFiltered } = scopeOfTask(this.#options.config);
+    if (pairing.ancestors.length > 0 && pairing.sources.some(({ schema, name }) => isFiltered(schema, name))) return "unknown";
     try {
       const isRebuilt = marks.some((mark) => mark.isRebuilt);
       const isAltered = !marks.every((mark) => this.#options.altered.isRoutine(mark));

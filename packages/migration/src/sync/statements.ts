@@ -19,6 +19,7 @@ export interface StatementsOptions {
   readonly guard: PositionGuard;
   readonly structures: Structures;
   readonly progress: Progress;
+  readonly transactionStart: () => Position;
 }
 
 export class Statements {
@@ -40,6 +41,7 @@ export class Statements {
     const { applier, store, guard, order, progress, ddl } = this.#options;
     const { start } = place;
     guard.observe(place, event.timestamp);
+    ddl.operators.adopt(this.#options.transactionStart(), start);
     this.#current = { event, start, place };
     progress.executingDdl = excerpt(event.sql);
     const outcome = await this.#ddl.handle({ ...event, end: ownEnd(place, order) }, place, signal);

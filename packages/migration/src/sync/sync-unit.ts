@@ -336,7 +336,7 @@ class Syncer implements SyncUnit {
       safeUntil,
       safeUntilSeconds: durationMs === null ? null : (await sourceSeconds(source, signal)) + durationMs / 1000,
     });
-    const wereIdle = stored.global === null || stored.global.areFiltersIdle === true;
+    const wereIdle = stored.global === null ? (copy ?? earlierCopy) !== null : stored.global.areFiltersIdle === true;
     const filterEffects = new FilterEffects(config, wereIdle, (areFiltersIdle) => store.keep({ areFiltersIdle }));
     const eventFilter = filterEffects.watch(createEventFilter(config.filters, { caseSensitive }));
     const filterZone =
@@ -395,7 +395,12 @@ class Syncer implements SyncUnit {
       shards,
       ...(await applierSettings(syncer, target, signal)),
       start,
-      onApplied: () => this.#definitions.noteApplied(),
+      onApplied: () => {
+        this.#definitions.noteApplied();
+        // A waiting shard meets its statement only later.
+        for (const at of shards === null ? operators.takeMissed(applier.applied).map(formatPosition) : [])
+          warnings.raise(`told ${at}`, () => dmErrors.missedInstruction([at]));
+      },
       onMiss: (plans) => doubts.missed(plans),
       beforeCheckpoint: () => warnings.saveNew(target, signal),
       extraStatements: () => tables.takeUnsaved().map((table) => structures.keepStatement(table, applier.applied)),
@@ -426,6 +431,7 @@ class Syncer implements SyncUnit {
         ),
         expressionFilter,
         isFiltered: scopeOfTask(config).isFiltered,
+        filterEffects,
         router,
         online,
         shadowRows,
@@ -448,6 +454,7 @@ class Syncer implements SyncUnit {
       guard,
       structures,
       progress: this.#progress,
+      transactionStart: position,
     });
     this.#statements = statements;
     this.#reader = new LogReader({

@@ -27,7 +27,7 @@ test.each([
   ["CASCADE", ["p: insert"], 1, 0],
   ["CASCADE", ["*: insert"], 0, 0],
   ["CASCADE", ["*: delete"], 0, 0],
-  ["CASCADE", ["c: update"], 0, 0],
+  ["CASCADE", ["c: update"], 1, 0],
   ["SET NULL", ["c: update"], 1, 0],
   ["SET NULL", ["*: delete"], 0, 1],
   ["RESTRICT", ["c: all"], 0, 0],
@@ -39,7 +39,9 @@ test.each([
 test("a row without a key is not found after a filtered update", () => {
   expect(risks("(id int UNIQUE)", ["c: update"])).toEqual([expect.stringContaining("it has no key")]);
   expect(risks("(id int)", ["c: update", "c: delete"])).toEqual([]);
-  expect(risks("(id int NOT NULL UNIQUE)", ["c: update"])).toEqual([]);
+  expect(risks("(id int NOT NULL UNIQUE)", ["c: update"])).toEqual([expect.stringContaining("update of its key")]);
+  expect(risks("(id int AUTO_INCREMENT PRIMARY KEY)", ["c: update"])).toEqual([]);
+  expect(risks("(id int) PARTITION BY HASH (id)", ["c: update", "c: delete"])).toEqual([expect.stringContaining("former partition")]);
 });
 
 test("a kept row is in the way of a new one with its unique value", () => {

@@ -62,15 +62,27 @@ export function createFilterRisks(config: Filters, isMigrated: (schema: string, 
       if ((config.where ?? "") !== "")
         return `\`where\` may leave out rows of ${parentName}, and a parent row that the target lacks cascades nothing`;
       const isRepeated = cascadesOf(existing ?? source).some((there) => there.cause === cause && there.columns === columns);
+      if (
+        isRepeated &&
+        ofChild === "none" &&
+        ofParent !== "all" &&
+        heldBack(source, "update") !== "none" &&
+        heldBack(source, "insert") !== "all"
+      )
+        return `its updates are filtered, so the target's foreign key cascades the ${cause}s in ${parentName} by outdated values`;
       return isRepeated && ofChild !== "none" && ofParent !== "all"
         ? `its ${effect}s are filtered, but the target's foreign key cascades the ${cause}s in ${parentName}`
         : [];
     });
   const keyGaps = (source: TableDefinition) => {
     const isFoundLater = heldBack(source, "update") === "some" || heldBack(source, "delete") !== "all";
-    return heldBack(source, "update") !== "none" && isFoundLater && !hasRowKey(source)
-      ? ["it has no key, so after a filtered update, later changes do not find the row"]
-      : [];
+    if (heldBack(source, "update") === "none" || heldBack(source, "insert") === "all") return [];
+    const moved =
+      source.partitioning === undefined ? [] : ["a filtered update leaves its row in the former partition, to be dropped with that"];
+    if (!isFoundLater) return moved;
+    if (!hasRowKey(source)) return ["it has no key, so after a filtered update, later changes do not find the row", ...moved];
+    const isCounted = source.columns.some(({ autoIncrement }) => autoIncrement === true);
+    return isCounted ? moved : ["after a filtered update of its key, later changes miss the row or hit another", ...moved];
   };
   const uniqueGaps = (source: TableDefinition, there: TableDefinition) =>
     heldBack(source, "delete") !== "none" && mayReuseKey(there, source) && heldBack(source, "insert") !== "all"

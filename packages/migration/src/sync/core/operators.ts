@@ -22,6 +22,9 @@ const kindNumbers: Readonly<Record<OperatorKind, number>> = { skip: 1, replace: 
 export class Operators {
   readonly #byPlace = new Map<string, Operator[]>();
   readonly #known = new Set<string>();
+  /** Set ahead of replication, and not met since. */
+  readonly #awaited = new Map<string, Position>();
+  #applied: Position | null = null;
   #error: Trouble | null = null;
   #conflict: Trouble | null = null;
 
@@ -36,7 +39,23 @@ export class Operators {
 
   /** An error is solved once the stream has passed it. A conflict is not: the stream goes on while the shard is held. */
   noteApplied(applied: Position): void {
+    this.#applied = applied;
     if (this.#error !== null && comparePositions(applied, this.#error.position) > 0) this.#error = null;
+  }
+
+  /** The positions of instructions that replication has passed without finding a statement there. Each is returned once. */
+  takeMissed(applied: Position): Position[] {
+    const missed = [...this.#awaited.values()].filter((position) => comparePositions(applied, position) > 0);
+    for (const position of missed) this.#awaited.delete(placeOf(position));
+    return missed;
+  }
+
+  /** Servers and checkpoints show where a statement's transaction begins, so an instruction may name that. */
+  adopt(transaction: Position, statement: Position): void {
+    if (this.#byPlace.size === 0 || placeOf(transaction) === placeOf(statement)) return;
+    const early = this.at(transaction);
+    this.revert(transaction);
+    for (const operator of early) this.set({ ...operator, position: statement });
   }
 
   /** Where a shard of the running stream stands in a conflict; null if none does. */
@@ -50,6 +69,7 @@ export class Operators {
     const others = (this.#byPlace.get(key) ?? []).filter(({ kind }) => (kind === "inject") !== (operator.kind === "inject"));
     this.#byPlace.set(key, [...others, operator]);
     this.#known.add(key);
+    if (this.#applied === null || comparePositions(operator.position, this.#applied) >= 0) this.#awaited.set(key, operator.position);
   }
 
   /** Whether one was ever set there, even if it has been reverted. */
@@ -59,11 +79,14 @@ export class Operators {
 
   /** False when there was none. */
   revert(position: Position): boolean {
+    this.#awaited.delete(placeOf(position));
     return this.#byPlace.delete(placeOf(position));
   }
 
   at(position: Position): readonly Operator[] {
-    return this.#byPlace.size === 0 ? [] : (this.#byPlace.get(placeOf(position)) ?? []);
+    if (this.#byPlace.size === 0) return [];
+    this.#awaited.delete(placeOf(position));
+    return this.#byPlace.get(placeOf(position)) ?? [];
   }
 
   list(): readonly Operator[] {

@@ -17,7 +17,9 @@ export function effectsOfOtherRows(statement: DdlStatement, before: TableDefinit
   return [
     ...(dropsUnlisted ? [{ effect: "delete those whose values are no longer listed", condition: "TRUE" }] : []),
     ...numbered.map((condition) => ({ effect: "give them other numbers, and later changes would hit the wrong ones", condition })),
-    ...(ignore === true && changes.some(mayMakeDuplicates) ? [{ effect: "drop other duplicates", condition: "TRUE" }] : []),
+    ...(ignore === true && changes.some(addsRule)
+      ? [{ effect: "drop other duplicates, or other rows that break the new rule", condition: "TRUE" }]
+      : []),
   ];
 }
 
@@ -28,10 +30,10 @@ function numberedRows(change: AlterChange, before: TableDefinition): string | nu
   return old.autoIncrement ? null : `COALESCE(${quoteIdentifier(old.name)}, 0) = 0`;
 }
 
-function mayMakeDuplicates(change: AlterChange): boolean {
+function addsRule(change: AlterChange): boolean {
   if (change.kind === "addIndex") return change.index.kind === "primary" || change.index.kind === "unique";
-  if (change.kind === "addColumn") return (change.column.keys ?? []).length > 0;
-  return convertsValues(change);
+  if (change.kind === "addColumn") return (change.column.keys ?? change.column.checks ?? change.column.references) !== undefined;
+  return /^(?:addCheck|addForeignKey|addPeriod|partitionBy|reorganizePartition)$/.test(change.kind) || convertsValues(change);
 }
 
 export const convertsValues = ({ kind }: AlterChange): boolean =>
