@@ -463,7 +463,7 @@ function structureItems(
           if (source.subtask.mode === "all") problems.unshift(...unevenSelection(source));
           if (isCopying) problems.unshift(...(await dumperProblems(source, target, signal)));
         }
-        const placed = sources.flatMap(({ subtask }) => (subtask.meta !== null || startTime !== "" ? subtask.sourceId : []));
+        const placed = startTime === "" ? sources.map(({ subtask }) => subtask) : [];
         if (removesMeta && first.subtask.mode === "incremental")
           ofTask.unshift(...(await skippedLogRisks(first.subtask, placed, target, signal)));
         for (const source of removesMeta ? [] : sources) ofTask.unshift(...(await cutoverRisks(source, target, signal)));

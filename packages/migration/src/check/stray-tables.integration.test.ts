@@ -47,7 +47,7 @@ test("they name a table outside the task whose foreign key ties its rows to a mi
   expect(text.match(/(?<=code=26147.*?replicate to )\S+/g)).toEqual(["`d`.`left_é`,"]);
 });
 
-test("they warn if --remove-meta makes an incremental task jump from its checkpoint to the present", async () => {
+test("they warn if --remove-meta makes an incremental task begin elsewhere than at its checkpoint", async () => {
   await using source = await startMariadb(world);
   await using target = await startMariadb(world);
   const config = await prepare(source, target, { copied: "CREATE TABLE t (id INT PRIMARY KEY)", logged: "INSERT t VALUES (1)" });
@@ -55,7 +55,11 @@ test("they warn if --remove-meta makes an incremental task jump from its checkpo
     (await checkTask(world, [{ ...config, meta }], { removesMeta })).text.includes("26148");
   expect(await warns(null, true)).toBe(false);
   await catchUp(config);
-  expect([await warns(null, true), await warns(null, false), await warns(config.meta, true)]).toEqual([true, false, false]);
+  expect([await warns(null, true), await warns(null, false), await warns(config.meta, true)]).toEqual([true, false, true]);
+  const [{ binlog_name: binlogName = "", binlog_pos } = {}] = await target.sql(
+    "SELECT * FROM dm_meta.task_syncer_checkpoint WHERE is_global",
+  );
+  expect(await warns({ binlogName: binlogName ?? "", binlogPos: Number(binlog_pos), binlogGtid: "" }, true)).toBe(false);
   const { text } = await checkTask(world, [{ ...config, sourceId: "other" }], { removesMeta: true });
   expect(text, "the sources that do not start lose their checkpoints too").toContain(`checkpoint of ${config.sourceId} at`);
 });

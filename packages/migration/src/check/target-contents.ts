@@ -73,10 +73,10 @@ export async function cutoverRisks({ subtask }: Source, target: Connection, sign
   return stored.map(() => dmErrors.checkpointBeforeCutover([]));
 }
 
-/** For an `incremental` task that is to forget the checkpoints of all its sources. `placed` are those that are given a position. */
+/** For an `incremental` task that is to forget the checkpoints of all its sources. `placed` are those that start at their `meta`. */
 export async function skippedLogRisks(
   subtask: SubtaskConfig,
-  placed: readonly string[],
+  placed: readonly SubtaskConfig[],
   target: Connection,
   signal: AbortSignal,
 ): Promise<CodedError[]> {
@@ -85,9 +85,10 @@ export async function skippedLogRisks(
     `SELECT id, binlog_name, binlog_pos FROM ${metaName(subtask, "syncer_checkpoint")} WHERE is_global`,
     signal,
   );
-  return known.flatMap(([id, file, offset]) =>
-    placed.includes(id ?? "") ? [] : dmErrors.checkpointForgotten([id ?? "", `(${file}, ${offset})`]),
-  );
+  return known.flatMap(([id, file, offset]) => {
+    const isSame = placed.some(({ sourceId, meta }) => sourceId === id && meta?.binlogName === file && meta?.binlogPos === Number(offset));
+    return isSame ? [] : dmErrors.checkpointForgotten([id ?? "", `(${file}, ${offset})`]);
+  });
 }
 
 /** What the records of an earlier copy keep the task from copying. */

@@ -206,8 +206,8 @@ export const commonErrors = {
   checkpointForgotten: check(
     26148,
     (source: string, known: string) =>
-      `--remove-meta deletes the checkpoint of ${source} at ${known}, and without a start position replication begins where the source is then, so changes in between never arrive`,
-    "If the target lacks them, please run `validation repair --all-rows`, or start the task again with that position in `meta`.",
+      `--remove-meta deletes the checkpoint of ${source} at ${known}, and replication begins elsewhere, so changes in between never arrive, or are applied a second time`,
+    "Unless you have restored the target to the new start, please run `validation repair --all-rows`, or start the task again with that position in `meta`.",
   ),
   filterGap: check(
     26131,

@@ -13,6 +13,7 @@ import {
 import { dmErrors } from "../errors.ts";
 import { hasRows } from "../live/servers.ts";
 import { retiredBy } from "../shard/core/change.ts";
+import { isUnique } from "../shard/core/structure.ts";
 import { valueLoss } from "../shard/core/value-loss.ts";
 import { bytesOf } from "../target/core/meta-tables.ts";
 import { nullWhenClosed } from "../target/target-errors.ts";
@@ -110,9 +111,9 @@ export async function strictForFilteredRows(options: DdlHandlerOptions, logged: 
   return narrows ? { ...event, sqlMode: (event.sqlMode ?? 0n) | strictAllTables } : event;
 }
 
-/** For a statement that a filter ignores. The source's parents lose these children, and the target's do not. */
-export async function warnOfKeptChildren(
-  { tables, router, definitions }: DdlHandlerOptions,
+/** For a statement that a filter ignores. The source's parents lose these children and its keys are free again, unlike the target's. */
+export async function warnOfKeptRows(
+  { tables, router, target, definitions, beforeExecute }: DdlHandlerOptions,
   statement: DdlStatement,
   event: QueryEvent,
   signal: AbortSignal,
@@ -120,11 +121,17 @@ export async function warnOfKeptChildren(
   if (statement.kind !== "dropTables" && statement.kind !== "truncateTable") return;
   for (const { schema = event.schema, name } of statementTables(statement)) {
     const route = router.route(schema, name);
-    const { foreignKeys = [] } = (await tables.targetDefinition(route.schema, route.table, signal)) ?? {};
-    if (!foreignKeys.some(({ onDelete, onUpdate }) => isCascading([onDelete, onUpdate]))) continue;
+    const { foreignKeys = [], indexes = [] } = (await tables.targetDefinition(route.schema, route.table, signal)) ?? {};
     const table = quoteTable(schema, name);
-    const gap = "a filter has kept its rows, but the target's foreign key still cascades the changes of their parents";
-    definitions.warnOfRows(`${table} ${gap}`, () => dmErrors.filterGap([table, gap]));
+    const warn = (gap: string) => definitions.warnOfRows(`${table} ${gap}`, () => dmErrors.filterGap([table, gap]));
+    if (foreignKeys.some(({ onDelete, onUpdate }) => isCascading([onDelete, onUpdate])))
+      warn("a filter has kept its rows, but the target's foreign key still cascades the changes of their parents");
+    if (statement.kind !== "truncateTable" || !indexes.some(({ kind }) => isUnique(kind))) continue;
+    await beforeExecute();
+    if (await hasRows(target, bytesOf(quoteTable(route.schema, route.table)), signal))
+      warn(
+        "a filter has kept its rows from a TRUNCATE, so a new row can take the key of a kept one, which stops the task or replaces that row",
+      );
   }
 }
 

@@ -69,7 +69,7 @@ describe.each([
     });
     await pair()[1].sql("UPDATE d.t SET id = 2");
     const filters = [{ schemaPattern: "d", tablePattern: "t", events: ["truncate table"], sqlPatterns: [], action: "Ignore" as const }];
-    expect(await warningsOf({ ...config, filters })).toMatchObject([{ code: 36173 }]);
+    expect(await warningsOf({ ...config, filters })).toMatchObject([{ code: 36173 }, { code: 26131 }]);
   });
 
   test("a start in safe mode before changes to a table without a key is reported, unless its rows are found equal", async () => {

@@ -39,12 +39,12 @@ import type { PlaceName } from "./core/written-statement.ts";
 import { type DdlHandlerOptions, type DdlOutcome, merge, nothingDone } from "./ddl-options.ts";
 import type { DdlSteps } from "./ddl-steps.ts";
 import { executeRebuilt } from "./execute-rebuilt.ts";
-import { warnOfKeptChildren, warnOfReusedNames } from "./filtered-rows.ts";
+import { warnOfKeptRows, warnOfReusedNames } from "./filtered-rows.ts";
 import { warnOfMisreadDefaults } from "./lasting-doubts.ts";
 import { isLetPass, parseOwn } from "./logged-ddl.ts";
 import { onlineStatement } from "./online-store.ts";
 import { printRebuilt, setsCharset } from "./print-rebuilt.ts";
-import { refuseDifferentValues, refuseKeyPartitions, refuseShiftedTimes } from "./refused-alters.ts";
+import { refuseDifferentValues, refuseKeyPartitions, refuseRoutedUnion, refuseShiftedTimes } from "./refused-alters.ts";
 import { refuseLossByRename } from "./refused-drops.ts";
 import { checkNumbers, numbersRows } from "./row-numbers.ts";
 import type { SchemaCharsets } from "./schema-charsets.ts";
@@ -259,7 +259,7 @@ export class RebuiltDdl {
     const { passing, withheld } = isFiltered ? filterClauses(this.#options, statement, event, before) : { passing: null, withheld: null };
     if (withheld !== null && !isRenamedInPlace) await warnOfReusedNames(this.#options, withheld, event, signal);
     if (passing !== null) return await this.#real(passing, event, signal, statement);
-    if (isFiltered) await warnOfKeptChildren(this.#options, statement, event, signal);
+    if (isFiltered) await warnOfKeptRows(this.#options, statement, event, signal);
     if (isFiltered || isRenamedInPlace) return this.#trackOnly(statement, event);
 
     await this.#options.beforeExecute();
@@ -280,6 +280,7 @@ export class RebuiltDdl {
       if (this.#dialect !== flavor) refuseKeyPartitions(statement, before, event);
       await warnOfMisreadDefaults(this.#options, statement, place, event, signal);
     }
+    refuseRoutedUnion(this.#options, statement, event);
     await refuseShiftedTimes(this.#options, statement, before, event, signal);
     const changes = this.#track(whole ?? (await this.#withEngine(statement, place, event, signal)), event);
     const options = { ...this.#options, dialect: this.#dialect };
