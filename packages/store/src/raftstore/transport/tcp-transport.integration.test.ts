@@ -17,12 +17,12 @@ afterEach(async () => {
 
 const ports = new Map<number, number>();
 
-async function start(storeId: number, handlers: Partial<TransportHandlers> = {}, clusterId = 7n): Promise<TcpTransport> {
+async function start(storeId: number, handlers: Partial<TransportHandlers> = {}, clusterId = 7n, silenceMs = 300): Promise<TcpTransport> {
   const transport = createTcpTransport(world, {
     listen: { host: "127.0.0.1", port: 0 },
     resolve: async (id) => (ports.has(id) ? `127.0.0.1:${ports.get(id)}` : null),
     frameBytesMax: 1 << 20,
-    silenceMs: 300,
+    silenceMs,
   });
   await transport.start({ onMessage: () => {}, onSnapshot: async () => {}, onUnreachable: () => {}, ...handlers }, { clusterId, storeId });
   ports.set(storeId, transport.port);
@@ -235,29 +235,34 @@ describe("snapshots", () => {
   test("may be consumed late and slowly; only a stalled sender times out", async () => {
     const got: number[] = [];
     let failure: unknown = null;
-    let beforeMs = 0;
-    await start(2, {
-      onSnapshot: async (_header, chunks) => {
-        try {
-          // Longer than a connection may be silent, which is 300 ms here.
-          await world.clock.sleep(700);
-          for await (const chunk of chunks) {
-            got.push(chunk.length);
-            if (got.length === 3) await world.clock.sleep(beforeMs);
+    // Long enough that a busy machine does not pass for a silent one.
+    const silenceMs = 1200;
+    await start(
+      2,
+      {
+        onSnapshot: async (_header, chunks) => {
+          try {
+            // Longer than a connection may be silent.
+            await world.clock.sleep(silenceMs * 1.5);
+            for await (const chunk of chunks) {
+              got.push(chunk.length);
+              if (got.length === 3) await world.clock.sleep(silenceMs * 1.3);
+            }
+            await world.clock.sleep(silenceMs * 1.1);
+          } catch (error) {
+            failure = error;
+            throw error;
           }
-          await world.clock.sleep(400);
-        } catch (error) {
-          failure = error;
-          throw error;
-        }
+        },
       },
-    });
-    const one = await start(1);
+      7n,
+      silenceMs,
+    );
+    const one = await start(1, {}, 7n, silenceMs);
     const many = async function* (count: number) {
       for (let i = 0; i < count; i++) yield new Uint8Array(64 * 1024);
     };
     for (const count of [2, 200]) {
-      beforeMs = 500;
       got.length = 0;
       await one.sendSnapshot(2, new Uint8Array(1), many(count), new AbortController().signal);
       expect(got).toHaveLength(count);
@@ -269,7 +274,7 @@ describe("snapshots", () => {
     };
     const ending = new AbortController();
     const sent = one.sendSnapshot(2, new Uint8Array(1), stuck(), ending.signal);
-    await expect.poll(() => String(failure), { timeout: 5_000 }).toContain("the connection broke");
+    await expect.poll(() => String(failure), { timeout: 15_000 }).toContain("the connection broke");
     ending.abort();
     sent.catch(() => {}); // its chunks never end
   });
