@@ -25,7 +25,10 @@ test("tables keep the collations that the target has, and a cascade by another i
   const logged = `${family("2", "latin1_general_ci")}; ${family("3", "latin1_german1_ci")};
     DELETE FROM p1 WHERE code = 'DE'; DELETE FROM p2 WHERE code = 'DE'`;
   const warnings = await warningsOf(await prepare(source, target, { copied: family("1", "latin1_swedish_ci"), logged }));
-  expect(warnings).toMatchObject([{ code: 26130, detail: expect.stringContaining("`c3`.`code`") }]);
+  expect(warnings).toMatchObject([
+    { code: 26144, detail: expect.stringContaining("latin1_german1_ci") },
+    { code: 26130, detail: expect.stringContaining("`c3`.`code`") },
+  ]);
   await expectEqual(source, target, "d");
 });
 

@@ -374,8 +374,8 @@ describe("the rows of a table", () => {
   test("show a lost delete if the event filters are for other tables", async () => {
     const config = await prepare(source, target, { copied: numbered(3), logged: "DO 0" });
     await target.sql("INSERT d.t VALUES (9, 9)");
-    const rule = { schemaPattern: "d", events: ["truncate table"], sqlPatterns: [], action: "Ignore" as const };
-    expect(await warningsOf({ ...config, filters: [{ ...rule, tablePattern: "t" }] })).toEqual([]);
+    const rule = { schemaPattern: "d", events: ["delete"], sqlPatterns: [], action: "Ignore" as const };
+    expect(await warningsOf({ ...config, filters: [{ ...rule, tablePattern: "t" }] })).toMatchObject([{ code: 26131 }]);
     expect(await warningsOf({ ...config, filters: [{ ...rule, tablePattern: "log" }] })).toMatchObject([{ code: 36174 }]);
   });
 

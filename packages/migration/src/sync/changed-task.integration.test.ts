@@ -327,3 +327,18 @@ test.each([
   await (problem === null ? migration : expect(migration).rejects.toThrow(problem));
   expect(await other.sql("SHOW TABLES FROM there")).toHaveLength(problem === null ? 2 : 1);
 });
+
+test("a short-lived row does not take a row with its id that only the target has", async () => {
+  const logged = "BEGIN; INSERT t VALUES (NULL, 9); DELETE FROM t; COMMIT";
+  const usual = await prepare(mariadb, other, { copied: "CREATE TABLE t (id INT AUTO_INCREMENT PRIMARY KEY, v INT)", logged });
+  await other.sql("INSERT d.t VALUES (1, 1)");
+  await catchUp({ ...usual, syncer: { ...usual.syncer, safeModeDurationMs: 0 } });
+  expect(await other.sql("SELECT v FROM d.t")).toEqual([{ v: "1" }]);
+});
+
+test("a row that is deleted and inserted again arrives, although a filter ignored the update before", async () => {
+  const logged = "UPDATE t SET v = 2; BEGIN; DELETE FROM t; INSERT t VALUES (1, 2); COMMIT";
+  const usual = await prepare(mariadb, other, { copied: "CREATE TABLE t (id INT PRIMARY KEY, v INT); INSERT t VALUES (1, 1)", logged });
+  await catchUp({ ...usual, filters: [ruleFor(["update"], "Ignore")], syncer: { ...usual.syncer, safeModeDurationMs: 0 } });
+  expect(await other.sql("SELECT v FROM d.t")).toEqual([{ v: "2" }]);
+});

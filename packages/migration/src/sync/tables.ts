@@ -356,7 +356,7 @@ export class Tables {
       rows: {
         plan: underFilters(plan, {
           skipsInserts: filter?.skipsInserts === true || decide("insert") === "ignore",
-          skipsUpdates: filter?.skipsUpdates === true,
+          skipsUpdates: filter?.skipsUpdates === true || decide("update") === "ignore",
         }),
         decoder: createRowDecoder(map, definition, exactJson),
         periodEnd: periodEndOf(definition),

@@ -6,8 +6,9 @@ import type { TablePlan } from "./table-plan.ts";
 
 /** Writes the row and removes it again, leaving all other rows as they were. */
 export function advanceCounter(plan: TablePlan, row: Row, limits: StatementLimits): ByteString[] {
-  if (plan.uniques.length > 0 && plan.hasSavepoints && !plan.plainInserts) {
-    // Another row may hold one of its unique values by now. The rollback restores that row, but not the counter.
+  if ((plan.key !== null || plan.uniques.length > 0) && plan.hasSavepoints && !plan.plainInserts) {
+    // Another row may hold one of its unique values by now, or another shard's its key. The rollback restores
+    // that row, but not the counter.
     const replace = new StatementGroups(limits);
     replace.add("replace", plan, row);
     return ["SAVEPOINT counter", ...replace.statements(), "ROLLBACK TO SAVEPOINT counter"];
