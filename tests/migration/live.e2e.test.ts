@@ -71,7 +71,9 @@ test("a task whose progress is dropped does not start over, not even on a new wo
   await expect.poll(() => why("tidy"), patience).toContain("36189");
   await cluster.workers[0]?.kill("SIGKILL");
   cluster.workers[0]?.restart();
-  await expect.poll(() => live.dmctl("resume-task", "tidy"), patience).toContain("36189");
+  // The command may see the subtask run before it fails again.
+  await expect.poll(() => live.dmctl("resume-task", "tidy"), patience).toMatch(/36189|"result": true,\s+"msg": "",\s+"source"/);
+  await expect.poll(() => why("tidy"), patience).toMatch(/Paused.*36189/s);
   expect(await live.ids("tidy.a")).toEqual([1]);
   await must("stop-task", "tidy");
   await to.query("TRUNCATE tidy.a");
