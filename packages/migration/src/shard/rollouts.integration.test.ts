@@ -9,6 +9,7 @@ import { emptyTableFilter } from "../config/subtask-config.ts";
 import { loadCopyState } from "../copy/copy-store.ts";
 import { createCopyUnit } from "../copy/copy-unit.ts";
 import { endpointOf } from "../endpoint.ts";
+import { catchUp } from "../sync/testing/history.ts";
 import { comparedWarnings, contents, never, start, synced, world } from "../sync/testing/running-unit.ts";
 import { testSubtask } from "../testing/subtask.ts";
 import { expectSources } from "./task-locks.ts";
@@ -30,6 +31,12 @@ const cascade = "CONSTRAINT f FOREIGN KEY (p) REFERENCES t (id) ON DELETE CASCAD
 const alters = (...clauses: string[]) => clauses.map((clause) => `ALTER TABLE t ${clause}`).join(";");
 const ranges = (bound: string) => `(PARTITION p VALUES LESS THAN (${bound}), PARTITION z VALUES LESS THAN MAXVALUE)`;
 
+const extracts = { extractTable: null, extractSchema: null, extractSource: null };
+const merging = {
+  blockAllowList: { ...emptyTableFilter, doDbs: ["s?", "skein_mark"] },
+  routes: [{ schemaPattern: "s?", tablePattern: "", targetSchema: "s", targetTable: "", ...extracts }],
+};
+
 describe.each(["optimistic", "pessimistic"] as const)("%s", (shardMode) => {
   /** Returns the warnings of the status. */
   async function rollOut(
@@ -40,13 +47,7 @@ describe.each(["optimistic", "pessimistic"] as const)("%s", (shardMode) => {
     await from.sql(`DROP DATABASE IF EXISTS s1; DROP DATABASE IF EXISTS s2; CREATE DATABASE s1; CREATE DATABASE s2; ${onShards(tables)}`);
     await target.sql("DROP DATABASE IF EXISTS dm_meta; DROP DATABASE IF EXISTS skein_mark; DROP DATABASE IF EXISTS s");
     await target.sql(prepared);
-    const extracts = { extractTable: null, extractSchema: null, extractSource: null };
-    const config = testSubtask(from, target, {
-      mode: "all",
-      shardMode,
-      blockAllowList: { ...emptyTableFilter, doDbs: ["s?", "skein_mark"] },
-      routes: [{ schemaPattern: "s?", tablePattern: "", targetSchema: "s", targetTable: "", ...extracts }],
-    });
+    const config = testSubtask(from, target, { ...merging, mode: "all", shardMode });
     await expectSources(world, config, [config.sourceId], never);
     await using copy = createCopyUnit(world, config, { worker: "w1" });
     await copy.run(never);
@@ -131,6 +132,22 @@ describe.each(["optimistic", "pessimistic"] as const)("%s", (shardMode) => {
       CREATE TRIGGER pt_osc_s#_t_del AFTER DELETE ON t FOR EACH ROW DELETE FROM _t_new WHERE id = OLD.id;
       RENAME TABLE t TO _t_old, _t_new TO t; DROP TRIGGER pt_osc_s#_t_del; DROP TABLE _t_old`;
     expect(await rollOut("CREATE TABLE t (id INT PRIMARY KEY) CHARSET latin1", run, { from })).toEqual([]);
+  });
+
+  test.each([
+    ["TRUNCATE s1.t; DROP TABLE s2.t", 36140],
+    ["DROP TABLE s2.t; TRUNCATE s1.t", 36140],
+    ["DROP TABLE s1.t; DROP TABLE s2.t", null],
+  ])("an incremental task that starts before %s keeps the merged rows", async (history, code) => {
+    await rollOut("CREATE TABLE t (id INT PRIMARY KEY); INSERT t VALUES (#)", "DO 0");
+    await target.sql("DROP DATABASE dm_meta");
+    const [end] = await source.sql("SHOW MASTER STATUS");
+    await source.sql(history);
+    const meta = { binlogName: end?.["File"] ?? "", binlogPos: Number(end?.["Position"]), binlogGtid: "" };
+    const config = testSubtask(source, target, { ...merging, shardMode, meta });
+    await expectSources(world, config, [config.sourceId], never);
+    await (code === null ? catchUp(config) : expect(catchUp(config)).rejects.toMatchObject({ code }));
+    expect(await target.sql("SELECT id FROM s.t")).toHaveLength(2);
   });
 
   const partitioned = (name: string, bound: string) => `CREATE TABLE ${name} (id INT PRIMARY KEY) PARTITION BY RANGE (id) ${ranges(bound)}`;

@@ -99,6 +99,13 @@ export class SourceShards {
       const target = this.targetOf(refOf((found[0] as (typeof starting)[number]).definition));
       await this.#update(target, (group) => ({ group: found.reduce(add, group) }));
     }
+    // Their rows may be in the target too, so no other shard may empty or drop its table.
+    const dropped = (await tables.droppedSince(signal)).map(refOf);
+    for (const found of Map.groupBy(dropped, (table) => refKey(this.targetOf(table))).values())
+      await this.#update(this.targetOf(found[0] as TableRef), (group) => {
+        const shards = new Set([...group.members, ...found.map((table) => this.#shard(table))].map(shardName));
+        return { group: { ...group, isMerged: group.isMerged || shards.size > 1 } };
+      });
     await this.#store.setSource(this.#source, "enrolled");
   }
 
@@ -308,4 +315,4 @@ export class SourceShards {
 }
 
 const refKey = ({ schema, table }: TableRef): string => keyOf(schema, table);
-const refOf = ({ schema, name }: TableDefinition): TableRef => ({ schema, table: name });
+const refOf = ({ schema, name }: Pick<TableDefinition, "schema" | "name">): TableRef => ({ schema, table: name });

@@ -245,6 +245,16 @@ export class Tables {
     return found;
   }
 
+  /** The migrated tables that the source has dropped since the start, so that `starting` may lack them. A copy's list has them all. */
+  async droppedSince(signal: AbortSignal): Promise<PlaceName[]> {
+    const { copy, saved, pending } = this.#options;
+    if (saved.size === 0 && copy?.tables !== undefined) return [];
+    return (await pending.list(signal))
+      .flatMap((statement) => (statement.kind === "dropTables" ? statement.tables : []))
+      .map(({ schema = "", name }) => ({ schema, name }))
+      .filter(({ schema, name }) => this.isWanted(schema, name));
+  }
+
   /** The structures that a checkpoint has to keep from now on. */
   takeUnsaved(): TableDefinition[] {
     const unsaved = [...this.#unsaved.values()];
