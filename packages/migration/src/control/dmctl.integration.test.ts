@@ -229,6 +229,8 @@ describe("dmctl", () => {
       { method: "StartTask", request: { sources: ["s1"], until: "bin.000001:4" } },
       { method: "StartTask", request: { sources: ["s2"], until: "" } },
     ]);
+    answers["StartTask"] = { result: false, msg: dmErrors.subtasksExist(["t1", ["s1"]]).message };
+    expect((await dmctl(["config", "import", "-p", path])).stdout).toContain("not changed: the cluster has this task");
     answers["CheckTask"] = { result: true, msg: dmErrors.checkpointBeforeCutover([]).message };
     expect((await dmctl(["config", "import", "-p", path])).stdout).toContain("not started: a cutover");
     expect(asked.at(-1)).toMatchObject({ method: "CheckTask" });

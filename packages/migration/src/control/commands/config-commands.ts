@@ -170,7 +170,9 @@ async function importTask(context: CommandContext, task: string, file: string): 
   for (const start of startsOf(task)) {
     const answer = await context.call("StartTask", { task, file, ...start });
     tolerate(answer, `task config ${file}`);
-    const { checkResult } = answer;
+    const { checkResult, msg } = answer;
+    if (/already exist/.test(String(msg)))
+      warnings.add("  not changed: the cluster has this task already. `update-task` applies the file\n");
     if (typeof checkResult === "string" && checkResult.includes('"warn"')) warnings.add(`${checkResult}\n`);
   }
   return [...warnings].join("");
