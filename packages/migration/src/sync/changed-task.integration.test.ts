@@ -277,13 +277,14 @@ test("nor is it deleted with a value that the partitions no longer list", async 
 test("an operator's statement passes the filter that stopped the task, but has to name a migrated table", async () => {
   const usual = await prepare(mariadb, other, { copied: "CREATE TABLE t (id INT PRIMARY KEY, x INT)", logged: "ALTER TABLE t DROP x" });
   const config = { ...usual, filters: [ruleFor(["drop column"], "Error")], blockAllowList: { ...usual.blockAllowList, doDbs: ["d"] } };
-  for (const [error, schema] of [
-    [/36015/, "typo"],
-    [/36061.*`typo`.`t`, which the task does not migrate/, "d"],
+  for (const [error, instead] of [
+    [/36015/, "ALTER TABLE typo.t DROP x"],
+    [/36061.*`typo`.`t`, which the task does not migrate/, "RENAME TABLE d.t TO archive.t"],
+    [/36061.*`archive`.`t`, which the task does not migrate/, "ALTER TABLE d.t DROP x"],
   ] as const) {
     const stopped = start(config);
     expect((await stopped.ended).error).toMatchObject({ message: expect.stringMatching(error) });
-    await stopped.unit.handleError({ op: "Replace", binlogPos: "", sqls: [`ALTER TABLE ${schema}.t DROP x`] });
+    await stopped.unit.handleError({ op: "Replace", binlogPos: "", sqls: [instead] });
   }
   await catchUp({ ...config, blockAllowList: usual.blockAllowList });
   expect(await other.sql("SHOW COLUMNS FROM d.t")).toHaveLength(1);

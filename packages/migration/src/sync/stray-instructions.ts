@@ -1,4 +1,4 @@
-/** An operator's statements pass the block-allow list like logged ones, so one with a wrong name would turn `replace` into `skip`. */
+/** An operator's statements pass the block-allow list like logged ones: one with a wrong name would be skipped, and a rename would drop. */
 import { type Position, type QueryEvent, quoteIdentifier, quoteTable, statementSchema, statementTables } from "@skein/mysql";
 import { dmErrors } from "../errors.ts";
 import { excerpt } from "./core/excerpt.ts";
@@ -6,18 +6,20 @@ import { withStoredNames } from "./core/logged-statement.ts";
 import type { DdlHandlerOptions } from "./ddl-options.ts";
 import { parseOwn } from "./logged-ddl.ts";
 
-/** Throws 36061 if a statement that an operator has given for this position names nothing that the task migrates. */
+/** Throws 36061 if a statement that an operator has given for this position names something that the task does not migrate. */
 export function refuseStrayInstructions(options: DdlHandlerOptions, start: Position, event: QueryEvent): void {
   const { operators, filter, online } = options;
   for (const written of operators.at(start).flatMap(({ sqls }) => parseOwn(options, sqls.join(";\n")))) {
     const statement = withStoredNames(written, event.schema, options);
     const database = statementSchema(statement);
     const tables = statementTables(statement).map(({ schema = event.schema, name }) => ({ schema, name }));
-    const isMigrated = tables.some(({ schema, name }) => filter.tableAllowed(schema, name) || online?.isToolTable(schema, name) === true);
-    if (isMigrated || (database !== undefined && filter.schemaAllowed(database))) continue;
-    const names =
-      database === undefined ? tables.map(({ schema, name }) => quoteTable(schema, name)).join(", ") : quoteIdentifier(database);
-    const advice = "give it again with the source's names, which the routes then translate, or use `binlog revert`";
+    const strays = tables
+      .filter(({ schema, name }) => !filter.tableAllowed(schema, name) && online?.isToolTable(schema, name) !== true)
+      .map(({ schema, name }) => quoteTable(schema, name));
+    if (database !== undefined && !filter.schemaAllowed(database)) strays.push(quoteIdentifier(database));
+    if (strays.length === 0) continue;
+    const names = strays.join(", ");
+    const advice = "give it again with the source's names, which the routes then translate, or run it in the target and use `binlog skip`";
     throw dmErrors.ddlJob([excerpt(event.sql)], new Error(`your statement names ${names}, which the task does not migrate; ${advice}`));
   }
 }

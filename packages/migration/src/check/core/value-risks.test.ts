@@ -237,7 +237,7 @@ test("series of MariaDB take other Unix times in a default", () => {
 test.each([
   ["DATETIME", "23:59:59.999999", [26149]],
   ["DATETIME(6)", "23:59:59.999999", []],
-  ["DATETIME", "00:00:00.000", []],
+  ["DATETIME", "00:00:00.100", []],
 ])("between families, a %s with the bound %s gets %j", (type, time, expected) => {
   const sql = `CREATE TABLE t (v ${type}) PARTITION BY RANGE COLUMNS(v) (PARTITION p VALUES LESS THAN ('2019-12-31 ${time}'))`;
   const table = parseCreateTable(sql, { flavor: "mysql", schema: "d" });

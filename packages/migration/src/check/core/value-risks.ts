@@ -37,11 +37,12 @@ export function valueRisks(
   return risks;
 }
 
-/** Whether a partition's bound has more fractional seconds than one of its columns. */
+/** Whether one of its columns would round a partition's bound up. */
 function hasRoundedBound({ partitioning = "", columns }: TableDefinition): boolean {
   const [, names = "", values = ""] = byColumns.exec(partitioning) ?? [];
-  const digits = Math.max(0, ...[...values.matchAll(/:\d\d\.(\d*[1-9])0*'/g)].map(([, fraction = ""]) => fraction.length));
-  return columns.some(({ name, type }) => /time/.test(type.name) && (type.decimals ?? 0) < digits && mentions(names, name));
+  const fractions = [...values.matchAll(/:\d\d\.(\d+)'/g)].map(([, fraction = ""]) => fraction);
+  const roundsUp = (decimals = 0) => fractions.some((fraction) => fraction.charAt(decimals) >= "5");
+  return columns.some(({ name, type }) => /time/.test(type.name) && roundsUp(type.decimals) && mentions(names, name));
 }
 
 /** The part of `valueRisks` that is about this column of the target. */
