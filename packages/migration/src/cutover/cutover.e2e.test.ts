@@ -1,4 +1,6 @@
 /** The end of one migration, in order: validation, repair, cutover and the way back. */
+import { mkdtempDisposable, readdir, rm } from "node:fs/promises";
+import { tmpdir } from "node:os";
 import { afterAll, beforeAll, expect, test } from "vitest";
 import { type Migration, startMigration } from "./testing/migration.ts";
 
@@ -217,9 +219,13 @@ test("another task's cutover names a way back for the same database, a source th
   expect(await dmctl("cutover u --reverse", "true")).toContain("--reverse is ignored");
 });
 
-test("a task that is started again by hand after its way back has run gets a warning", async () => {
+test("after its way back has run, a task is not started by an import, and gets a warning if it is by hand", async () => {
   const { dmctl, shows, startTask } = migration;
+  await using folder = await mkdtempDisposable(`${tmpdir()}/skein-export-`);
+  await dmctl(`config export -p ${folder.path}`);
+  for (const name of await readdir(`${folder.path}/tasks`)) if (name !== "t.yaml") await rm(`${folder.path}/tasks/${name}`);
   for (const task of ["t", "t-back"]) await dmctl(`stop-task ${task}`);
+  expect(await dmctl(`config import -p ${folder.path}`)).toContain("not started: a cutover");
   expect(await startTask((text) => text)).toMatchObject({ result: true, checkResult: expect.stringContaining("[code=36194:") });
   await shows("query-status t", "36194");
 });

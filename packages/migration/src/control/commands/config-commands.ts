@@ -164,7 +164,8 @@ async function importConfigs(context: CommandContext): Promise<void> {
 
 /** Returns what the operator has to know. Only the target may remember a cutover, which the prechecks then report as 36194. */
 async function importTask(context: CommandContext, task: string, file: string): Promise<string> {
-  if (String((await context.call("CheckTask", { task, file }))["msg"]).includes("[code=36194:"))
+  const check = await context.call("CheckTask", { task, file, errCnt: 10, warnCnt: 10 });
+  if (String(check["msg"]).includes("[code=36194:"))
     return "  not started: a cutover has stopped this task, and it would overwrite the side in use. To run it anyway, use `start-task`\n";
   const warnings = new Set<string>();
   for (const start of startsOf(task)) {
