@@ -55,8 +55,8 @@ export function sourceTable(schema: string, table: string): string {
 
 /** Snapshot attempts on a busy source before making it scan its binlog for the GTIDs. */
 const quietSnapshotsMax = 5;
-const agreeingReadings = 4;
-const readingsMax = 100;
+const agreeingReadings = 8;
+const readingsMax = 400;
 /** Writers queue behind a waiting lock, so it times out quickly. */
 export const lockWaitSeconds = 20;
 
