@@ -20,6 +20,7 @@ import { leanestRowImage, logsEveryCascade } from "../copy/source.ts";
 import { endpointOf } from "../endpoint.ts";
 import { dmErrors } from "../errors.ts";
 import { routedTables } from "../filter/core/table-selection.ts";
+import { hasStartPosition } from "../sync/start-point.ts";
 import { positionAtTime } from "../sync/start-time.ts";
 import { binlogFilterOf, unloggedSchemas } from "./core/binlog-filter.ts";
 import { lackingForCopy } from "./core/copy-privileges.ts";
@@ -33,7 +34,7 @@ import { checkRowImages, readTablePairs } from "./row-image-check.ts";
 import { collidingKeys } from "./shard-keys.ts";
 import { open, readGrants, readSource, type Source, unreadableSchemas, variable } from "./source-facts.ts";
 import { structureProblems } from "./structure-check.ts";
-import { cutoverRisks, overlapRisks, skippedLogRisks } from "./target-contents.ts";
+import { cutoverRisks, formerTaskRisks, overlapRisks, skippedLogRisks } from "./target-contents.ts";
 
 export interface CheckOutcome {
   readonly passed: boolean;
@@ -466,7 +467,10 @@ function structureItems(
         const placed = startTime === "" ? sources.map(({ subtask }) => subtask) : [];
         if (removesMeta && first.subtask.mode === "incremental")
           ofTask.unshift(...(await skippedLogRisks(first.subtask, placed, target, signal)));
-        for (const source of removesMeta ? [] : sources) ofTask.unshift(...(await cutoverRisks(source, target, signal)));
+        for (const source of startTime === "" ? sources : [])
+          if (source.subtask.mode === "incremental" && !hasStartPosition(source.subtask))
+            ofTask.unshift(...(await formerTaskRisks(source, started, target, signal)));
+        for (const { subtask } of removesMeta ? [] : sources) ofTask.unshift(...(await cutoverRisks(subtask, target, signal)));
         return [...ofTask.flatMap(({ message }) => warn(message)), ...problems];
       },
     },

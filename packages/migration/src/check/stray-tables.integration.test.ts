@@ -63,3 +63,17 @@ test("they warn if --remove-meta makes an incremental task begin elsewhere than 
   const { text } = await checkTask(world, [{ ...config, sourceId: "other" }], { removesMeta: true });
   expect(text, "the sources that do not start lose their checkpoints too").toContain(`checkpoint of ${config.sourceId} at`);
 });
+
+test("they warn if a task begins at the present although a stopped one has a checkpoint for its tables", async () => {
+  await using source = await startMariadb(world);
+  await using target = await startMariadb(world);
+  const former = await prepare(source, target, { copied: "CREATE TABLE t (id INT PRIMARY KEY)", logged: "INSERT t VALUES (1)" });
+  await catchUp(former);
+  const warns = async (change: Partial<typeof former>, started: (typeof former)[] = []) =>
+    (await checkTask(world, [{ ...former, meta: null, ...change }], { started })).text.includes("26150");
+  expect([await warns({ name: "new" }), await warns({ metaSchema: "other" })]).toEqual([true, true]);
+  const blockAllowList = { ...former.blockAllowList, doDbs: ["nothing"] };
+  const harmless = [{}, { name: "new", meta: former.meta }, { name: "new", blockAllowList }];
+  for (const change of harmless) expect(await warns(change)).toBe(false);
+  expect(await warns({ name: "new" }, [former])).toBe(false);
+});

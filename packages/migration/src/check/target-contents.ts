@@ -68,7 +68,7 @@ export async function outsideChildRisks(
 }
 
 /** The warning of a cutover that has stopped an earlier run of the task. */
-export async function cutoverRisks({ subtask }: Source, target: Connection, signal: AbortSignal): Promise<CodedError[]> {
+export async function cutoverRisks(subtask: SubtaskConfig, target: Connection, signal: AbortSignal): Promise<CodedError[]> {
   const stored = await rowsOrNone(target, warningQuery(subtask, cutoverKey), signal);
   return stored.map(() => dmErrors.checkpointBeforeCutover([]));
 }
@@ -89,6 +89,36 @@ export async function skippedLogRisks(
     const isSame = placed.some(({ sourceId, meta }) => sourceId === id && meta?.binlogName === file && meta?.binlogPos === Number(offset));
     return isSame ? [] : dmErrors.checkpointForgotten([id ?? "", `(${file}, ${offset})`]);
   });
+}
+
+/** For an `incremental` task that begins at the present: stopped tasks that have replicated its tables, as under its former name. */
+export async function formerTaskRisks(
+  origin: Source,
+  started: readonly SubtaskConfig[],
+  target: Connection,
+  signal: AbortSignal,
+): Promise<CodedError[]> {
+  const { sourceId, name, metaSchema } = origin.subtask;
+  const checkpoint = (table: string) =>
+    rowsOrNone(
+      target,
+      `SELECT is_global, cp_schema, cp_table, binlog_name, binlog_pos FROM ${table} WHERE id = ${quoteText(sourceId)}`,
+      signal,
+    );
+  if ((await checkpoint(metaName(origin.subtask, "syncer_checkpoint"))).length > 0) return [];
+  const others = started.filter((each) => each.sourceId === sourceId);
+  const live = new Set([...others, { name, metaSchema }].map((each) => quoteTable(each.metaSchema, `${each.name}_syncer_checkpoint`)));
+  const own = new Set(origin.tables.map(({ schema, table }) => quoteTable(schema, table)));
+  const sql = "SELECT TABLE_SCHEMA, TABLE_NAME FROM information_schema.TABLES WHERE TABLE_NAME LIKE '%syncer_checkpoint'";
+  const risks: CodedError[] = [];
+  for (const [home, records] of await rowsOrNone(target, sql, signal)) {
+    const place = quoteTable(home ?? "", records ?? "");
+    const rows = live.has(place) ? [] : await checkpoint(place);
+    const [, , , file, offset] = rows.find(([isGlobal]) => isGlobal === "1") ?? [];
+    if (file !== undefined && rows.some(([, schema, table]) => own.has(quoteTable(schema ?? "", table ?? ""))))
+      risks.push(dmErrors.formerCheckpoint([place, sourceId, `(${file}, ${offset})`]));
+  }
+  return risks;
 }
 
 /** What the records of an earlier copy keep the task from copying. */

@@ -4,7 +4,6 @@ import { join } from "node:path";
 import { nodeWorld } from "@skein/base";
 import { createServer, type Message, type RpcServer } from "@skein/rpc";
 import { afterAll, beforeAll, beforeEach, describe, expect, test } from "vitest";
-import { withEnds } from "../config/exported-ends.ts";
 import { dmErrors } from "../errors.ts";
 import { masterWire } from "../wire/wire.ts";
 import { runDmctl } from "./dmctl.ts";
@@ -216,24 +215,25 @@ describe("dmctl", () => {
     );
   });
 
-  test("an import restores each source's end, and leaves out a task that a cutover has stopped", async () => {
-    const ends = [{ sourceId: "s1", until: "bin.000001:4" }, { sourceId: "s2" }];
+  test("an import restores each source's end and pause, and leaves out a task that a cutover has stopped", async () => {
+    const starts = [
+      { sources: ["s1"], until: "bin.000001:4", createOnly: false },
+      { sources: ["s2"], until: "", createOnly: true },
+    ];
     const path = join(folder, "ends");
     answers["ListTaskConfigs"] = { result: true, taskConfigs: { old: taskText } };
     await dmctl(["config", "export", "-p", path]);
-    answers["ListTaskConfigs"] = { result: true, taskConfigs: { t1: withEnds(taskText, ends) } };
+    answers["ListTaskConfigs"] = { result: true, taskConfigs: { t1: `# starts: ${JSON.stringify(starts)}\r\n${taskText}` } };
     expect((await dmctl(["config", "export", "-p", path])).stdout).toContain("also has old.yaml");
     answers["StartTask"] = { result: true };
-    await dmctl(["config", "import", "-p", path]);
-    expect(asked.slice(-2)).toMatchObject([
-      { method: "StartTask", request: { sources: ["s1"], until: "bin.000001:4" } },
-      { method: "StartTask", request: { sources: ["s2"], until: "" } },
-    ]);
+    expect((await dmctl(["config", "import", "-p", path])).stdout).toContain("s2 is not running");
+    expect(asked.slice(-2)).toMatchObject(starts.map((start) => ({ method: "StartTask", request: { ...start, isImport: true } })));
     answers["StartTask"] = { result: false, msg: dmErrors.subtasksExist(["t1", ["s1"]]).message };
     expect((await dmctl(["config", "import", "-p", path])).stdout).toContain("not changed: the cluster has this task");
-    answers["CheckTask"] = { result: true, msg: dmErrors.checkpointBeforeCutover([]).message };
+    answers["StartTask"] = { result: false, msg: dmErrors.checkpointBeforeCutover([]).message };
     expect((await dmctl(["config", "import", "-p", path])).stdout).toContain("not started: a cutover");
-    expect(asked.at(-1)).toMatchObject({ method: "CheckTask" });
+    await writeFile(join(path, "tasks/t1.yaml"), `# starts: [{\n${taskText}`);
+    expect((await dmctl(["config", "import", "-p", path])).stderr).toContain("t1.yaml is damaged");
   });
 
   test("does not write a name that would leave the folder", async () => {

@@ -1,5 +1,5 @@
 /** The end of one migration, in order: validation, repair, cutover and the way back. */
-import { mkdtempDisposable, readdir, rm } from "node:fs/promises";
+import { mkdtempDisposable, readdir, readFile, rm, writeFile } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { afterAll, beforeAll, expect, test } from "vitest";
 import { type Migration, startMigration } from "./testing/migration.ts";
@@ -224,6 +224,10 @@ test("after its way back has run, a task is not started by an import, and gets a
   await using folder = await mkdtempDisposable(`${tmpdir()}/skein-export-`);
   await dmctl(`config export -p ${folder.path}`);
   for (const name of await readdir(`${folder.path}/tasks`)) if (name !== "t.yaml") await rm(`${folder.path}/tasks/${name}`);
+  const file = `${folder.path}/tasks/t.yaml`;
+  const unchecked = (await readFile(file, "utf8")).replace("ignore-checking-items: []", "ignore-checking-items: [all]");
+  expect(unchecked).toContain("[all]");
+  await writeFile(file, unchecked);
   for (const task of ["t", "t-back"]) await dmctl(`stop-task ${task}`);
   expect(await dmctl(`config import -p ${folder.path}`)).toContain("not started: a cutover");
   expect(await startTask((text) => text)).toMatchObject({ result: true, checkResult: expect.stringContaining("[code=36194:") });

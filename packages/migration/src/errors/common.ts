@@ -209,6 +209,12 @@ export const commonErrors = {
       `--remove-meta deletes the checkpoint of ${source} at ${known}, and replication begins elsewhere, so changes in between never arrive, or are applied a second time`,
     "Unless you have restored the target to the new start, please run `validation repair --all-rows`, or start the task again with that position in `meta`.",
   ),
+  formerCheckpoint: check(
+    26150,
+    (records: string, source: string, known: string) =>
+      `${records} shows that a stopped task has replicated these tables of ${source} up to ${known}, but this one begins at the present, so changes in between never arrive`,
+    "Unless you have filled the target anew, please use the former `name` and `meta-schema`, or put that position in `meta`.",
+  ),
   filterGap: check(
     26131,
     (table: string, gap: string) => `the filters may leave ${table} with other rows in the target than you intend: ${gap}`,

@@ -87,6 +87,8 @@ message StartTaskRequest {
   // The name of the user's file, for messages.
   string file = 1002;
   string until = 1010;
+  // Refuses a task that a cutover has stopped.
+  bool isImport = 1011;
 }
 message StartTaskResponse { bool result = 1; string msg = 2; repeated CommonWorkerResponse sources = 3; string checkResult = 4; }
 message OperateTaskRequest { TaskOp op = 1; string name = 2; repeated string sources = 3; }

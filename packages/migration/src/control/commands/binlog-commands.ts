@@ -111,7 +111,7 @@ export const binlogSchema: Command = {
     },
     {
       usage: "delete <task-name> <database> <table>",
-      about: "delete table schema structure",
+      about: "accepted for compatibility, without effect; `update` replaces a structure",
       run: async (context) => {
         if (context.args.length !== 3) throw new ShowHelp();
         await operateSchema(context, "RemoveSchema", context.args, { schema: "" });

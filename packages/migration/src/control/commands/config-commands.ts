@@ -1,4 +1,4 @@
-import { startsOf } from "../../config/exported-ends.ts";
+import { startsOf } from "../../config/exported-tasks.ts";
 import { type Command, type CommandContext, ControlError, ShowHelp, wrongUse } from "../command.ts";
 import { openError, textOfFile } from "../files.ts";
 
@@ -162,18 +162,22 @@ async function importConfigs(context: CommandContext): Promise<void> {
   context.print(`import configs from directory \`${folder}\` succeed\n`);
 }
 
-/** Returns what the operator has to know. Only the target may remember a cutover, which the prechecks then report as 36194. */
+/** Returns what the operator has to know. */
 async function importTask(context: CommandContext, task: string, file: string): Promise<string> {
-  const check = await context.call("CheckTask", { task, file, errCnt: 10, warnCnt: 10 });
-  if (String(check["msg"]).includes("[code=36194:"))
-    return "  not started: a cutover has stopped this task, and it would overwrite the side in use. To run it anyway, use `start-task`\n";
   const warnings = new Set<string>();
-  for (const start of startsOf(task)) {
-    const answer = await context.call("StartTask", { task, file, ...start });
-    tolerate(answer, `task config ${file}`);
+  const starts = startsOf(task);
+  if (starts === null)
+    throw new ControlError(`the line \`# starts:\` of ${file} is damaged. Export again, or remove it to run all its sources`);
+  for (const start of starts) {
+    const answer = await context.call("StartTask", { task, file, isImport: true, ...start });
     const { checkResult, msg } = answer;
+    if (String(msg).includes("[code=36194:"))
+      return "  not started: a cutover has stopped this task, and it would overwrite the side in use. To run it anyway, use `start-task`\n";
+    tolerate(answer, `task config ${file}`);
     if (/already exist/.test(String(msg)))
       warnings.add("  not changed: the cluster has this task already. `update-task` applies the file\n");
+    else if (start.createOnly === true)
+      warnings.add(`  ${start.sources?.join()} is not running, as at the export. \`resume-task\` starts it\n`);
     if (typeof checkResult === "string" && checkResult.includes('"warn"')) warnings.add(`${checkResult}\n`);
   }
   return [...warnings].join("");

@@ -3,7 +3,7 @@
 import { Secret } from "@skein/base";
 import { textOf } from "@skein/metastore";
 import type { PasswordCipher } from "../../config/crypto.ts";
-import { withEnds } from "../../config/exported-ends.ts";
+import { exportedFiles } from "../../config/exported-tasks.ts";
 import { maskUrlSecrets } from "../../config/object-url.ts";
 import type { SourceConfig } from "../../config/source-config.ts";
 import { sourceToYaml } from "../../config/source-yaml.ts";
@@ -81,9 +81,10 @@ export function configurationCommands(
       async () => {
         const { state } = await context.leader();
         const taskConfigs = Object.fromEntries(
-          taskNames(state).map((task) => {
+          taskNames(state).flatMap((task) => {
+            const isHalted = (source: string) => ["Paused", "Stopped"].includes(state.stages.get(source)?.get(task) ?? "");
             const subtasks = subtasksOf(state, task, sourcesOfTask(state, task), decrypt);
-            return [task, withEnds(taskToYaml(subtasks, exported(cipher, context.secretKey)), subtasks)];
+            return exportedFiles(subtasks, isHalted, exported(cipher, context.secretKey));
           }),
         );
         return { result: true, msg: "", taskConfigs };

@@ -13,6 +13,7 @@ import type { CommonWorkerResponse } from "../../wire/messages.ts";
 import { sourcesOfTask, workerOf } from "../core/scheduler.ts";
 import type { Leader } from "../leader.ts";
 import { recordOrigins } from "../record-origins.ts";
+import { refuseCutOver } from "../refuse-cut-over.ts";
 import { answering, checkedDuration, checkedStartTime, latched, list, taskError, text } from "../request.ts";
 import type { MasterService, ServiceContext } from "../service-context.ts";
 import { chosen, sourcesOf, startedSubtasks } from "../stored-configs.ts";
@@ -54,6 +55,7 @@ export function taskFileCommands(
           );
           if (subtasks.length === 0) return { result: true, msg: "", sources: failures, checkResult: "" };
           const removesMeta = request["removeMeta"] === true || task.shape["remove-meta"];
+          if (request["isImport"] === true && !removesMeta) await refuseCutOver(context.world, clear, signal);
           const check = await parts.checkTask(clear, {
             errorCount: 10,
             warnCount: 10,
