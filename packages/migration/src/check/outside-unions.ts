@@ -1,8 +1,9 @@
 /** A change through a MERGE table is logged under that table's name, although the rows are those of its parts. */
 import type { CodedError } from "@skein/base";
-import { outlineStatement, quoteTable } from "@skein/mysql";
+import { quoteTable } from "@skein/mysql";
 import { listTables } from "../copy/source.ts";
 import { dmErrors } from "../errors.ts";
+import { unionParts } from "../sync/core/union-parts.ts";
 import { readTables, type Source } from "./source-facts.ts";
 
 /** For the MERGE tables that the task leaves out while it migrates a part of them. */
@@ -14,8 +15,7 @@ export async function outsideUnionRisks({ connection, tables }: Source, signal: 
   );
   return (await readTables(connection, outside, signal)).flatMap(({ schema, table, definition }) => {
     const union = definition?.options?.find((option) => option.startsWith("UNION")) ?? "";
-    const part = outlineStatement(`ALTER TABLE t ${union}`, { flavor: connection.flavor })
-      ?.names.filter(({ role }) => role === "member")
+    const part = unionParts(union, connection.flavor)
       .map((member) => quoteTable(member.schema ?? schema, member.name))
       .find((name) => migrated.has(name));
     return part === undefined ? [] : dmErrors.outsideUnion([quoteTable(schema, table), part]);

@@ -3,7 +3,7 @@
 import { quoteTable, quoteText } from "@skein/mysql";
 import { createCopyTables } from "../copy/copy-store.ts";
 import { dmErrors } from "../errors.ts";
-import { withAlteredTablesOf } from "../target/checkpoint-store.ts";
+import { withComparisonFactsOf } from "../target/checkpoint-store.ts";
 import { metaTable, textLiteral, textOf } from "../target/core/meta-tables.ts";
 import type { Split } from "./core/scopes.ts";
 import { addedIdPrefix, type SavedScope } from "./saved-scopes.ts";
@@ -68,7 +68,7 @@ export async function handOverComparisons({ config, target, signal }: Servers, i
   const sql = `SELECT id, CAST(table_info AS CHAR) FROM ${metaName(config, "syncer_checkpoint")} WHERE is_global = 1`;
   const rows = (await rowsIfThere(target, sql, signal)) ?? [];
   const factsOf = (wanted: string) => rows.find(([each]) => each === wanted)?.[1] ?? "null";
-  const facts = withAlteredTablesOf(factsOf(config.sourceId), factsOf(id));
+  const facts = withComparisonFactsOf(factsOf(config.sourceId), factsOf(id));
   if (facts === null) return [];
   const table = metaTable(config.metaSchema, config.name, "syncer_checkpoint");
   return [`UPDATE ${table} SET table_info = ${textLiteral(facts)} WHERE id = ${textLiteral(config.sourceId)} AND is_global = 1`];

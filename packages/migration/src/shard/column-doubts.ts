@@ -36,8 +36,8 @@ export async function warnOfTimes(
   const rezoned = rezonedColumns(before, after);
   if (timed.length + rezoned.length === 0 || !(await shards.isMerged(table))) return;
   const target = tableName(shards.targetOf(table));
-  for (const name of timed) definitions.warnOfRows(`${target} ${name}`, () => dmErrors.shardTimes([quoteIdentifier(name), target]));
+  for (const name of timed) definitions.warn(`${target} ${name}`, () => dmErrors.shardTimes([quoteIdentifier(name), target]));
   const reason = "they are converted in the time zone of one shard";
   for (const name of rezoned)
-    definitions.warnOfRows(`${target} ${name} ${reason}`, () => dmErrors.shardValues([quoteIdentifier(name), target, reason]));
+    definitions.warn(`${target} ${name} ${reason}`, () => dmErrors.shardValues([quoteIdentifier(name), target, reason]));
 }

@@ -9,7 +9,7 @@ import { emptyTableFilter } from "../config/subtask-config.ts";
 import { loadCopyState } from "../copy/copy-store.ts";
 import { createCopyUnit } from "../copy/copy-unit.ts";
 import { endpointOf } from "../endpoint.ts";
-import { catchUp } from "../sync/testing/history.ts";
+import { catchUp, doubtsOf } from "../sync/testing/history.ts";
 import { comparedWarnings, contents, never, start, synced, world } from "../sync/testing/running-unit.ts";
 import { testSubtask } from "../testing/subtask.ts";
 import { expectSources } from "./task-locks.ts";
@@ -148,6 +148,18 @@ describe.each(["optimistic", "pessimistic"] as const)("%s", (shardMode) => {
     await expectSources(world, config, [config.sourceId], never);
     await (code === null ? catchUp(config) : expect(catchUp(config)).rejects.toMatchObject({ code }));
     expect(await target.sql("SELECT id FROM s.t")).toHaveLength(2);
+  });
+
+  test("an incremental task that starts before a DROP DATABASE names the tables that stay", async () => {
+    await rollOut("CREATE TABLE t (id INT PRIMARY KEY); INSERT t VALUES (#)", "DO 0");
+    await target.sql("DROP DATABASE dm_meta; CREATE TABLE s.quiet (id INT PRIMARY KEY)");
+    await source.sql("CREATE TABLE s1.quiet (id INT PRIMARY KEY)");
+    const [end] = await source.sql("SHOW MASTER STATUS");
+    await source.sql("DROP DATABASE s1");
+    const meta = { binlogName: end?.["File"] ?? "", binlogPos: Number(end?.["Position"]), binlogGtid: "" };
+    const config = testSubtask(source, target, { ...merging, shardMode, meta });
+    await expectSources(world, config, [config.sourceId], never);
+    expect(await doubtsOf(config)).toMatchObject([{ code: 36173, detail: expect.stringContaining("`s`.`quiet`") }]);
   });
 
   const partitioned = (name: string, bound: string) => `CREATE TABLE ${name} (id INT PRIMARY KEY) PARTITION BY RANGE (id) ${ranges(bound)}`;

@@ -54,6 +54,7 @@ import { jointDoubts } from "./core/joint-doubts.ts";
 import { asRedefinition, dropPart, type Part, partsOf, refOf, withoutMethod } from "./core/parts.ts";
 import { hasKey, structureOf } from "./core/structure.ts";
 import type { SourceShards } from "./source-shards.ts";
+import { warnOfUnseenTables } from "./unseen-tables.ts";
 
 export interface ShardDdlOptions extends DdlHandlerOptions {
   readonly shards: SourceShards;
@@ -195,7 +196,7 @@ export class ShardDdl {
     const target = tableName(cause.target);
     if (joined.every((each) => tableName(shards.targetOf(each)) !== target || tableName(each) === tableName(cause.shard)))
       return joined.map((each) => shards.holdKey(each)).filter((key) => shards.holds.standing(key, this.#logged.place) === "due");
-    definitions.warnOfRows(`${target} cascades`, () => dmErrors.shardCascades([target]));
+    definitions.warn(`${target} cascades`, () => dmErrors.shardCascades([target]));
     return [];
   }
 
@@ -212,6 +213,8 @@ export class ShardDdl {
     if (!filter.schemaAllowed(schema)) return nothingDone;
     const isSkipped = turn.isSkipped || statements.some((statement) => this.#isFiltered(statement));
     const outcomes: DdlOutcome[] = [];
+    if (!isSkipped && shards.holds.standing(null, this.#logged.place) === "due")
+      await warnOfUnseenTables(this.#options, schema, this.#logged.signal);
     for (const table of shards.membersIn(schema)) {
       const part = dropPart(table);
       if (await this.#isDue(part, turn)) outcomes.push(await this.#tablePart(part, { ...turn, isSkipped, isWhole: false }));
@@ -234,7 +237,7 @@ export class ShardDdl {
       return await this.#plainly(part, { ...turn, isWhole: false });
     const action = online.handle({ kind: "rename", schema, table, toSchema: part.to.schema, toTable: part.to.table, sql: "" });
     if (action.kind !== "execute") return nothingDone;
-    const copying = await withToolSession(this.#options, this.#logged.event, this.#logged.signal);
+    const copying = await withToolSession(this.#options, action, this.#logged.event, this.#logged.signal);
     const statements = action.ddls.flatMap((sql) => {
       const saved = this.#logged.parse(sql).map((statement) => withDefaultSchema(statement, part.to.schema));
       const clauses = saved.flatMap(partsOf).flatMap((each) => each.statements);
@@ -257,7 +260,7 @@ export class ShardDdl {
     if (await isCreatedByTool(this.#options, { schema: shadow.schema, name: shadow.table }, event, signal)) return true;
     if (!(await shards.isMerged(real))) return false;
     const problem = `${tableName(shadow)} counts as a tool's table by its name alone, and its rows are not replicated`;
-    definitions.warnOfRows(problem, () => dmErrors.toolValues([tableName(real), problem]));
+    definitions.warn(problem, () => dmErrors.toolValues([tableName(real), problem]));
     return true;
   }
 
@@ -329,7 +332,7 @@ export class ShardDdl {
     const target = tableName(shards.targetOf(part.table));
     const reason = "the target already had it with another default when a shard added it";
     for (const name of refilled)
-      definitions.warnOfRows(`${target} ${name} ${reason}`, () => dmErrors.shardValues([quoteIdentifier(name), target, reason]));
+      definitions.warn(`${target} ${name} ${reason}`, () => dmErrors.shardValues([quoteIdentifier(name), target, reason]));
     return outcome;
   }
 
@@ -429,7 +432,7 @@ export class ShardDdl {
       {
         track: () => {
           const names = [tableName(part.table), tableName(shards.targetOf(part.table))] as const;
-          if (isMember && !isSkipped) definitions.warnOfRows(`${names[0]} left`, () => dmErrors.shardLeft([...names]));
+          if (isMember && !isSkipped) definitions.warn(`${names[0]} left`, () => dmErrors.shardLeft([...names]));
           return before === undefined ? nothingDone : this.#keep({ kind: "tableDropped", before });
         },
       },
@@ -451,7 +454,7 @@ export class ShardDdl {
     const isLate = verdict.kind === "pass" && member?.waiting === undefined && member?.version !== shards.member(part.table)?.version;
     if (request.kind === "alter" && !turn.isSkipped)
       for (const reason of jointDoubts(group, request, isLate))
-        definitions.warnOfRows(`${target} ${reason}`, () => dmErrors.rowsInDoubt([target, reason]));
+        definitions.warn(`${target} ${reason}`, () => dmErrors.rowsInDoubt([target, reason]));
     switch (verdict.kind) {
       case "refuse":
         throw verdict.error;

@@ -329,12 +329,22 @@ test.each([
   expect(await other.sql("SHOW TABLES FROM there")).toHaveLength(problem === null ? 2 : 1);
 });
 
-test("a short-lived row does not take a row with its id that only the target has", async () => {
+test.each([
+  ["InnoDB", () => other],
+  ["MyISAM", () => other],
+  ["MyISAM", () => mysql],
+])("a short-lived row does not take a row with its id that only the target has, in %s", async (engine, targetOf) => {
+  const target = targetOf();
   const logged = "BEGIN; INSERT t VALUES (NULL, 9); DELETE FROM t; COMMIT";
-  const usual = await prepare(mariadb, other, { copied: "CREATE TABLE t (id INT AUTO_INCREMENT PRIMARY KEY, v INT)", logged });
-  await other.sql("INSERT d.t VALUES (1, 1)");
+  const copied = `CREATE TABLE t (id INT AUTO_INCREMENT PRIMARY KEY, v INT) ENGINE ${engine}; CREATE TABLE u LIKE t`;
+  const usual = await prepare(mariadb, target, { copied, logged: `${logged}; ${logged.replaceAll(/\bt\b/g, "u")}` });
+  await target.sql("INSERT d.t VALUES (1, 1)");
   await catchUp({ ...usual, syncer: { ...usual.syncer, safeModeDurationMs: 0 } });
-  expect(await other.sql("SELECT v FROM d.t")).toEqual([{ v: "1" }]);
+  await target.sql("INSERT d.u VALUES (NULL, 2)");
+  expect(await target.sql("SELECT id, v FROM d.t UNION ALL SELECT id, v FROM d.u")).toEqual([
+    { id: "1", v: "1" },
+    { id: "2", v: "2" },
+  ]);
 });
 
 test("a row that is deleted and inserted again arrives, although a filter ignored the update before", async () => {
@@ -342,4 +352,37 @@ test("a row that is deleted and inserted again arrives, although a filter ignore
   const usual = await prepare(mariadb, other, { copied: "CREATE TABLE t (id INT PRIMARY KEY, v INT); INSERT t VALUES (1, 1)", logged });
   await catchUp({ ...usual, filters: [ruleFor(["update"], "Ignore")], syncer: { ...usual.syncer, safeModeDurationMs: 0 } });
   expect(await other.sql("SELECT v FROM d.t")).toEqual([{ v: "2" }]);
+});
+
+test("so does one that `where` has left out of the copy", async () => {
+  const logged = "BEGIN; DELETE FROM t; INSERT t VALUES (1); COMMIT";
+  const usual = await prepare(mariadb, other, { copied: "CREATE TABLE t (id INT PRIMARY KEY); INSERT t VALUES (1)", logged });
+  await other.sql("DELETE FROM d.t");
+  await catchUp({ ...usual, dumper: { ...usual.dumper, where: "id > 1" }, syncer: { ...usual.syncer, safeModeDurationMs: 0 } });
+  expect(await other.sql("SELECT id FROM d.t")).toEqual([{ id: "1" }]);
+});
+
+test.each([
+  ["MODIFY s VARCHAR(3)", /10006.*column 's'/],
+  ["ADD id INT AUTO_INCREMENT UNIQUE", /36061.*other numbers/],
+])("a row that a filter has kept is not changed by an online tool's %s", async (change, problem) => {
+  const table = "/* gh-ost */ TABLE";
+  const copied = "CREATE TABLE t (k INT PRIMARY KEY, s VARCHAR(9)); INSERT t VALUES (1, 'abcdefgh')";
+  const logged = `DELETE FROM t; SET sql_mode = ''; CREATE ${table} _t_gho LIKE t; ALTER ${table} _t_gho ${change};
+    RENAME ${table} t TO _t_del, _t_gho TO t`;
+  const config = { ...(await prepare(mariadb, other, { copied, logged })), filters: [ruleFor(["delete"], "Ignore")] };
+  await expect(catchUp(config)).rejects.toThrow(problem);
+  expect(await other.sql("SELECT * FROM d.t")).toEqual([{ k: "1", s: "abcdefgh" }]);
+});
+
+test("a structure that is taken from the source comes with a warning while an ALTER that moves a column lies ahead", async () => {
+  const config = await prepare(mariadb, other, { copied: "CREATE TABLE t (id INT PRIMARY KEY, x INT, y INT)", logged: "DO 0" });
+  const running = start(config);
+  await synced(running, config);
+  await running.unit.stop(1000);
+  const update = () =>
+    running.unit.operateSchema({ op: "SetSchema", database: "d", table: "t", schema: "", fromSource: true, fromTarget: false });
+  expect(await update()).toBe("");
+  await mariadb.sql("INSERT d.t VALUES (1, 2, 3); ALTER TABLE d.t MODIFY y INT AFTER id");
+  expect(await update()).toMatch(/^warning: .*use --from-target/);
 });

@@ -11,7 +11,6 @@ import type { SourceShards } from "../shard/source-shards.ts";
 import type { TaskTable } from "../shard/task-tables.ts";
 import type { Target } from "../target/target.ts";
 import type { ComparisonQueue } from "./core/altered-tables.ts";
-import type { FilterEffects } from "./core/filter-effects.ts";
 import type { Operators } from "./core/operators.ts";
 import type { ShadowRows } from "./core/shadow-rows.ts";
 import type { TemporaryTables } from "./core/temporary-tables.ts";
@@ -31,7 +30,7 @@ export interface DdlHandlerOptions {
   readonly tracker: SchemaTracker;
   readonly tables: Tables;
   readonly temporary: TemporaryTables;
-  readonly definitions: Pick<DefinitionGuard, "mark" | "markSchemas" | "warnOfRows">;
+  readonly definitions: Pick<DefinitionGuard, "mark" | "markSchemas" | "warn">;
   /** Null if the task does not compare rows after schema changes. */
   readonly altered: ComparisonQueue | null;
   readonly filter: TableFilter;
@@ -41,7 +40,8 @@ export interface DdlHandlerOptions {
   readonly expressionFilter: ExpressionFilter;
   /** The task omits some of the table's rows or changes. */
   readonly isFiltered: (schema: string, table: string) => boolean;
-  readonly filterEffects: Pick<FilterEffects, "areIdle">;
+  /** Also by a statement that a filter has held back. */
+  readonly mayHaveKeptRows: (schema: string, table: string) => boolean;
   readonly router: Router;
   readonly online: OnlineDdl | null;
   readonly shadowRows: ShadowRows;

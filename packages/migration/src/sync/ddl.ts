@@ -31,7 +31,7 @@ import { concernedNames, type PlaceName } from "./core/written-statement.ts";
 import { type DdlHandlerOptions, type DdlOutcome, merge, nothingDone } from "./ddl-options.ts";
 import { DdlSteps } from "./ddl-steps.ts";
 import { dropSchemaPartly } from "./dropped-schema.ts";
-import { refuseAlterOfFilteredRows, strictForFilteredRows, warnOfFilteredRows } from "./filtered-rows.ts";
+import { refuseAlterOfFilteredRows, strictForKeptRows, warnOfFilteredRows } from "./filtered-rows.ts";
 import { followReplacedIndexes } from "./follow-indexes.ts";
 import { correctGeneratedCreate } from "./generated-create.ts";
 import { warnOfLastingDoubts } from "./lasting-doubts.ts";
@@ -100,7 +100,11 @@ export class DdlHandler {
   async handle(given: QueryEvent, place: EventPlace, signal: AbortSignal): Promise<DdlOutcome> {
     const { shards, definitions, temporary } = this.#options;
     const written = new LoggedDdl(this.#options, await correctGeneratedCreate(this.#options, given, signal));
-    const event = await strictForFilteredRows(this.#options, written, signal);
+    const [altered] = written.outline?.what === "alter table" ? concernedNames(written.outline, written.event.schema) : [];
+    const event =
+      altered === undefined
+        ? written.event
+        : await strictForKeptRows(this.#options, altered, () => written.tryStatements(), written.event, signal);
     const logged = event === written.event ? written : new LoggedDdl(this.#options, event);
     this.#isReady = false;
     const { outline } = logged;
@@ -145,7 +149,7 @@ export class DdlHandler {
     if ((await this.#createsNothing(outline, [table], signal)) || (await this.#charsets.learn(table, event.sql, signal))) return;
     const name = quoteTable(table.schema, table.name);
     const reason = "the charset with which it was created is unknown, since the source has changed both the table's and the schema's";
-    definitions.warnOfRows(`${name} ${reason}`, () => dmErrors.rowsInDoubt([name, reason]));
+    definitions.warn(`${name} ${reason}`, () => dmErrors.rowsInDoubt([name, reason]));
   }
 
   #sharded(shards: SourceShards, logged: LoggedDdl, place: EventPlace, signal: AbortSignal): ShardDdl {
@@ -172,7 +176,7 @@ export class DdlHandler {
   async #instructed(logged: LoggedDdl, start: Position, sharded: ShardDdl | null, signal: AbortSignal): Promise<DdlOutcome> {
     const { operators, log } = this.#options;
     const { event } = logged;
-    const told = operators.at(start);
+    const told = operators.meet(start);
     const outcomes: DdlOutcome[] = [];
     for (const { kind, sqls } of told) {
       if (kind === "inject") outcomes.push(await this.#forOperator.run(parseOwn(this.#options, sqls.join(";\n")), event, signal));
@@ -306,7 +310,7 @@ export class DdlHandler {
     if (runs && table !== undefined && !this.#steps.isRepeat) await warnOfLeftovers(this.#options, logged, table, signal);
     if (runs && outline.what === "alter table" && table !== undefined) {
       await refuseSharedAlter(this.#options, table, logged.tryStatements(), event, signal);
-      await refuseAlterOfFilteredRows(this.#options, table, logged, signal);
+      await refuseAlterOfFilteredRows(this.#options, table, () => logged.tryStatements(), event, signal);
       if (!this.#steps.isRepeat) await warnOfPresentColumns(this.#options, table, logged.tryStatements() ?? [], event, signal);
     }
     switch (way.kind) {

@@ -129,8 +129,8 @@ export class DefinitionGuard {
     this.#onApplied?.();
   }
 
-  /** For rows that may differ although the definitions agree. The warning stays until it is cleared. */
-  warnOfRows(key: string, warning: () => CodedError): void {
+  /** For what no comparison of definitions finds. The warning stays until it is cleared. */
+  warn(key: string, warning: () => CodedError): void {
     this.#rowWarnings.raise(key, warning);
   }
 
@@ -238,7 +238,7 @@ export class DefinitionGuard {
       if (this.#marked.get(key) !== mark) continue;
       this.#marked.delete(key);
       if (isHidden && replication.tracked(place.schema, place.name) !== null)
-        this.warnOfRows(`hidden ${key}`, () => dmErrors.hiddenTable([quoteTable(place.schema, place.name)]));
+        this.warn(`hidden ${key}`, () => dmErrors.hiddenTable([quoteTable(place.schema, place.name)]));
       else this.#rowWarnings.withdraw(`hidden ${key}`);
       if (shown === null) this.#known.delete(key);
       for (const { referencedSchema, referencedTable } of shown?.definition.foreignKeys ?? []) {

@@ -22,9 +22,9 @@ import { excerpt } from "./core/excerpt.ts";
 import { isCascading } from "./core/foreign-key-roles.ts";
 import { renamesOf } from "./core/rename-evidence.ts";
 import { convertsValues, effectsOfOtherRows } from "./core/row-set-effects.ts";
-import { concernedNames, type PlaceName } from "./core/written-statement.ts";
+import type { PlaceName } from "./core/written-statement.ts";
 import type { DdlHandlerOptions } from "./ddl-options.ts";
-import { type LoggedDdl, passingParts } from "./logged-ddl.ts";
+import { passingParts } from "./logged-ddl.ts";
 
 const rowEvents = ["insert", "update", "delete"];
 
@@ -57,15 +57,15 @@ export function warnOfFilteredRows(
     const names = [quoteTable(to.schema, to.name), quoteTable(from.schema, from.name)] as const;
     if (tables.isCopied(to.schema, to.name, event.end)) {
       if (!tables.isCopied(from.schema, from.name, event.end) && (hasRules(from) || eventFilter.hasRulesFor(from.schema, from.name)))
-        definitions.warnOfRows(`${names[1]} copied anew`, () => dmErrors.copiedPastFilters([names[1]]));
+        definitions.warn(`${names[1]} copied anew`, () => dmErrors.copiedPastFilters([names[1]]));
       continue;
     }
     const reason = `it was replaced by ${names[1]}, whose rows did not pass through its filters`;
-    if (losesFilter(from, to)) definitions.warnOfRows(names.join(), () => dmErrors.filteredRows([...names]));
+    if (losesFilter(from, to)) definitions.warn(names.join(), () => dmErrors.filteredRows([...names]));
     // Nobody expects particular rows in a table that the task does not fill.
     else if (rowEvents.every((type) => ignores(to, type))) continue;
     else if (losesFilter(to, from) || (givenUp.has(names[0]) && rowEvents.some((type) => ignores(to, type))))
-      definitions.warnOfRows(names.join(), () => dmErrors.rowsInDoubt([names[0], reason]));
+      definitions.warn(names.join(), () => dmErrors.rowsInDoubt([names[0], reason]));
   }
 }
 
@@ -73,16 +73,16 @@ export function warnOfFilteredRows(
 export async function refuseAlterOfFilteredRows(
   options: DdlHandlerOptions,
   { schema, name }: PlaceName,
-  logged: LoggedDdl,
+  statements: () => readonly DdlStatement[] | null,
+  event: QueryEvent,
   signal: AbortSignal,
 ): Promise<void> {
   const { isFiltered, tables, router, target, beforeExecute } = options;
-  const { event } = logged;
   if (!isFiltered(schema, name) || !tables.isWanted(schema, name) || tables.isCopied(schema, name, event.end)) return;
   const route = router.route(schema, name);
   const there = await tables.presentTargetDefinition(route.schema, route.table, signal).catch(nullWhenClosed);
   if (there === null) return;
-  const parts = passingParts(options, logged.tryStatements() ?? [], event);
+  const parts = passingParts(options, statements() ?? [], event);
   for (const { effect, condition } of parts.flatMap((part) => effectsOfOtherRows(part, there))) {
     await beforeExecute();
     if (!(await hasRows(target, bytesOf(`${quoteTable(route.schema, route.table)} WHERE ${condition}`), signal))) continue;
@@ -91,24 +91,28 @@ export async function refuseAlterOfFilteredRows(
   }
 }
 
-/** Both families have it at this bit. */
+/** Both families have them at these bits. */
+const strictTransTables = 1n << 21n;
 const strictAllTables = 1n << 22n;
 
 /** A lenient ALTER that narrows a column would cut or replace the values of rows that only the target has, so there it runs in strict mode. */
-export async function strictForFilteredRows(options: DdlHandlerOptions, logged: LoggedDdl, signal: AbortSignal): Promise<QueryEvent> {
-  const { isFiltered, eventFilter, filterEffects, tables, router, flavor, collationNames } = options;
-  const { event, outline, sqlMode } = logged;
-  const [table] = outline?.what === "alter table" && !sqlMode.includes("STRICT_") ? concernedNames(outline, event.schema) : [];
-  if (table === undefined || !tables.isWanted(table.schema, table.name)) return event;
-  const { schema, name } = table;
-  if (!isFiltered(schema, name) && (filterEffects.areIdle || !eventFilter.hasRulesFor(schema, name))) return event;
+export async function strictForKeptRows(
+  { mayHaveKeptRows, tables, router, flavor, collationNames }: DdlHandlerOptions,
+  { schema, name }: PlaceName,
+  statements: () => readonly DdlStatement[] | null,
+  event: QueryEvent,
+  signal: AbortSignal,
+): Promise<QueryEvent> {
+  const sqlMode = event.sqlMode ?? 0n;
+  if ((sqlMode & (strictTransTables | strictAllTables)) !== 0n || !tables.isWanted(schema, name) || !mayHaveKeptRows(schema, name))
+    return event;
   const route = router.route(schema, name);
   const there = await tables.presentTargetDefinition(route.schema, route.table, signal).catch(nullWhenClosed);
-  const conversions = (logged.tryStatements() ?? [])
+  const conversions = (statements() ?? [])
     .flatMap(splitStatement)
     .filter((part) => part.kind === "alterTable" && part.changes.some(convertsValues));
   const narrows = there !== null && valueLoss(conversions, there, flavor, sessionFacts(event, collationNames)) !== null;
-  return narrows ? { ...event, sqlMode: (event.sqlMode ?? 0n) | strictAllTables } : event;
+  return narrows ? { ...event, sqlMode: sqlMode | strictAllTables } : event;
 }
 
 /** For a statement that a filter ignores. The source's parents lose these children and its keys are free again, unlike the target's. */
@@ -123,7 +127,7 @@ export async function warnOfKeptRows(
     const route = router.route(schema, name);
     const { foreignKeys = [], indexes = [] } = (await tables.targetDefinition(route.schema, route.table, signal)) ?? {};
     const table = quoteTable(schema, name);
-    const warn = (gap: string) => definitions.warnOfRows(`${table} ${gap}`, () => dmErrors.filterGap([table, gap]));
+    const warn = (gap: string) => definitions.warn(`${table} ${gap}`, () => dmErrors.filterGap([table, gap]));
     if (foreignKeys.some(({ onDelete, onUpdate }) => isCascading([onDelete, onUpdate])))
       warn("a filter has kept its rows, but the target's foreign key still cascades the changes of their parents");
     if (statement.kind !== "truncateTable" || !indexes.some(({ kind }) => isUnique(kind))) continue;
@@ -145,7 +149,7 @@ export async function warnOfReusedNames(
   const warn = (schema: string, table: string, what: string) => {
     const name = quoteTable(schema, table);
     const reason = `a filter ignored the statement that replaced ${what}`;
-    definitions.warnOfRows(`${name} ${reason}`, () => dmErrors.rowsInDoubt([name, reason]));
+    definitions.warn(`${name} ${reason}`, () => dmErrors.rowsInDoubt([name, reason]));
   };
   for (const { to } of statementRenames(statement)) {
     const route = router.route(to.schema ?? event.schema, to.name);

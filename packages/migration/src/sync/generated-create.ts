@@ -45,7 +45,7 @@ function warnOfLostEmoji(options: DdlHandlerOptions, event: QueryEvent): void {
   if (place === undefined || !options.tables.isWanted(place.schema, place.name)) return;
   for (const [, column] of columns) {
     const name = `${quoteTable(place.schema, place.name)}.${column}`;
-    options.definitions.warnOfRows(`emoji ${name}`, () => dmErrors.unprintableMember([name]));
+    options.definitions.warn(`emoji ${name}`, () => dmErrors.unprintableMember([name]));
   }
 }
 

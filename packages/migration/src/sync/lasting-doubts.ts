@@ -55,7 +55,7 @@ export async function warnOfLastingDoubts(
     if (await mayMissCascades(options, before, table, event, signal))
       reasons.push("it got a cascading foreign key during the copy, which read it and the parent table at different moments");
     const name = quoteTable(table.schema, table.name);
-    for (const reason of reasons) definitions.warnOfRows(`${name} ${reason}`, () => dmErrors.rowsInDoubt([name, reason]));
+    for (const reason of reasons) definitions.warn(`${name} ${reason}`, () => dmErrors.rowsInDoubt([name, reason]));
     await warnOfComputedDefaults(options, before, table, signal);
   }
 }
@@ -78,7 +78,7 @@ async function warnOfComputedDefaults(
   const name = quoteTable(to.schema, to.table);
   if (!(await hasRows(options.target, bytesOf(name), signal))) return;
   const reason = `the servers may compute the default of the new column ${quoteIdentifier(column.name)} differently`;
-  options.definitions.warnOfRows(comparedKey(name), () => dmErrors.rowsInDoubt([name, reason]));
+  options.definitions.warn(comparedKey(name), () => dmErrors.rowsInDoubt([name, reason]));
 }
 
 /** For a rebuilt ALTER. The tracker's definitions do not show how a default was written. */
@@ -96,7 +96,7 @@ export async function warnOfMisreadDefaults(
     if (change.kind !== "addColumn" || !mayBeMisread(change.column, sql, serversOf(options))) continue;
     if (!(await hasRows(target, bytesOf(quoteTable(to.schema, to.table)), signal))) return;
     const reason = `the servers may read the default of the new column ${quoteIdentifier(change.column.name)} differently`;
-    definitions.warnOfRows(`${name} ${reason}`, () => dmErrors.rowsInDoubt([name, reason]));
+    definitions.warn(`${name} ${reason}`, () => dmErrors.rowsInDoubt([name, reason]));
   }
 }
 

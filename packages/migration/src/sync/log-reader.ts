@@ -42,7 +42,7 @@ export interface LogReaderOptions {
   readonly guard: PositionGuard;
   readonly tables: Pick<Tables, "cached" | "isCopied" | "resolve" | "repeatsCascades" | "repeatCascades">;
   readonly shards?: Pick<SourceShards, "skips"> | null;
-  readonly definitions?: Pick<DefinitionGuard, "warnOfRows">;
+  readonly definitions?: Pick<DefinitionGuard, "warn">;
   readonly doubts?: RowDoubts;
   readonly shadowRows?: ShadowRows;
   readonly places: TablePlaces;
@@ -356,7 +356,7 @@ export class LogReader {
     };
     if (
       known === undefined &&
-      [at.start, transaction.start].some((position) => operators.at(position).some(({ kind }) => kind === "skip"))
+      [at.start, transaction.start].some((position) => operators.meet(position).some(({ kind }) => kind === "skip"))
     ) {
       log.info("a prepared transaction is skipped on request", { xid });
       return;
@@ -415,7 +415,7 @@ export class LogReader {
     let changes = isPartial ? withDefaults(rows.plan, event, rows.decoder.decodePartial(event)) : rows.decoder.decode(event);
     const { sourceKey } = rows.plan;
     if (isPartial && mayHideReplace(rows.plan, event))
-      this.#options.definitions?.warnOfRows(sourceKey, () => dmErrors.hiddenReplace([quoteTable(event.table.schema, event.table.table)]));
+      this.#options.definitions?.warn(sourceKey, () => dmErrors.hiddenReplace([quoteTable(event.table.schema, event.table.table)]));
     if ((transaction.knownEnd ?? transaction).outline.mayBeUndone(number)) this.#warnOfSavepoint(state);
     const perChange = action === "update" ? 2 : 1;
     const count = changes.length / perChange;
@@ -454,7 +454,7 @@ export class LogReader {
   #warnOfSavepoint({ schema, table }: TableState): void {
     const name = quoteTable(schema, table);
     const reason = "a rollback to a savepoint whose name was set twice has undone more rows if a trigger or function set the later one";
-    this.#options.definitions?.warnOfRows(`${name} savepoint`, () => dmErrors.rowsInDoubt([name, reason]));
+    this.#options.definitions?.warn(`${name} savepoint`, () => dmErrors.rowsInDoubt([name, reason]));
   }
 
   #placeOf(event: BinlogEvent): EventPlace {

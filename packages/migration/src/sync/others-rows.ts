@@ -2,32 +2,26 @@
 
 import type { Pairing } from "../compare/catalog.ts";
 import { nameOf } from "../compare/core/compared-table.ts";
-import { scopeOfTask } from "../compare/core/scope.ts";
 import type { SubtaskConfig } from "../config/subtask-config.ts";
-import type { EventFilter } from "../filter/core/event-filter.ts";
 import { isPlainName } from "../filter/core/name-pattern.ts";
 import type { TaskSubtasks } from "../shard/key-collisions.ts";
 import { textLiteral, textOf } from "../target/core/meta-tables.ts";
 import type { Target } from "../target/target.ts";
-import type { FilterEffects } from "./core/filter-effects.ts";
 import type { Tables } from "./tables.ts";
 
 interface Task {
   readonly config: SubtaskConfig;
   readonly subtasks: TaskSubtasks | undefined;
   readonly target: Target;
-  readonly eventFilter: EventFilter;
-  readonly filterEffects: Pick<FilterEffects, "areIdle">;
+  readonly mayHaveKeptRows: (schema: string, table: string) => boolean;
   readonly tables: Pick<Tables, "originOf">;
 }
 
 /** Other tasks and sources, tables that are dropped or being added, and ignored statements leave such rows. */
 export async function mayHaveOthersRows(task: Task, { id, sources }: Pairing, signal: AbortSignal): Promise<boolean> {
-  const { config, subtasks, tables, eventFilter, filterEffects } = task;
+  const { config, subtasks, tables, mayHaveKeptRows } = task;
   if (config.shardMode !== "" || ((await subtasks?.())?.length ?? 1) > 1) return true;
-  const { isFiltered } = scopeOfTask(config);
-  if (sources.some(({ schema, name }) => (!filterEffects.areIdle && eventFilter.hasRulesFor(schema, name)) || isFiltered(schema, name)))
-    return true;
+  if (sources.some(({ schema, name }) => mayHaveKeptRows(schema, name))) return true;
   if (sources.every((source) => nameOf(source) === id)) return false;
   const wasEmpty = config.mode === "all" && sources.every(({ schema, name }) => !tables.originOf(schema, name).hadRows);
   return !wasEmpty || !onlyRenamesSchemas(config) || (await hasOtherTasks(task, signal));

@@ -33,7 +33,7 @@ export function printRebuilt(
   const note = (text: string, isStorage = false) => {
     log.warn("the statement differs in the target", { note: text, sql: excerpt(event.sql) });
     // No precheck has seen the statement, and the comparison of definitions expects the translation.
-    if (isStorage) definitions.warnOfRows(text, () => dmErrors.storageDiffers([subjectOf(statement, event), text]));
+    if (isStorage) definitions.warn(text, () => dmErrors.storageDiffers([subjectOf(statement, event), text]));
   };
   const printing = { dialect, collations: target.collations, note };
   const isOtherServer = dialect !== flavor || sourceVersion !== commentVersion(target.serverVersion);

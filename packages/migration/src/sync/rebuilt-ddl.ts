@@ -162,7 +162,7 @@ export class RebuiltDdl {
         return nothingDone;
       case "execute": {
         await checkTool(this.#options, online.record, { schema: online.realSchema, name: online.realTable }, event, signal);
-        const copying = await withToolSession(this.#options, event, signal);
+        const copying = await withToolSession(this.#options, online, event, signal);
         const outcomes: DdlOutcome[] = [];
         for (const ddl of online.ddls) {
           for (const saved of parseOwn(this.#options, ddl)) {
@@ -298,7 +298,7 @@ export class RebuiltDdl {
   #warnOfCollations(changes: readonly TrackedChange[]): void {
     const { tracker, target, definitions } = this.#options;
     const collations = changes.flatMap((change) => newCollations(change, (schema) => tracker.schema(schema)?.collation));
-    for (const risk of collationRisks(collations, this.#dialect, target.collations)) definitions.warnOfRows(risk.detail, () => risk);
+    for (const risk of collationRisks(collations, this.#dialect, target.collations)) definitions.warn(risk.detail, () => risk);
   }
 
   /** The filters must pass both the rename and the drop that stands for it. */
@@ -397,5 +397,5 @@ function warnOfStalePattern({ tables, definitions }: DdlHandlerOptions, made: Pl
   if (tables.isWanted(schema, like.name)) return;
   const name = quoteTable(made.schema, made.name);
   const reason = `they are read by the target's ${quoteTable(schema, like.name)}, since the source has changed or dropped that pattern`;
-  definitions.warnOfRows(`${name} ${reason}`, () => dmErrors.rowsInDoubt([name, reason]));
+  definitions.warn(`${name} ${reason}`, () => dmErrors.rowsInDoubt([name, reason]));
 }

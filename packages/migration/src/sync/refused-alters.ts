@@ -3,7 +3,6 @@ import {
   type AlterTable,
   type DdlStatement,
   findColumn,
-  outlineStatement,
   type QueryEvent,
   quoteTable,
   type StatementOutline,
@@ -16,6 +15,7 @@ import { truncatesFractions } from "./core/ddl-session.ts";
 import { excerpt } from "./core/excerpt.ts";
 import { familyDifference, replacedNulls, roundedFractions } from "./core/family-differences.ts";
 import { lateTimes } from "./core/late-times.ts";
+import { unionParts } from "./core/union-parts.ts";
 import { type PlaceName, valueOfItsOwn } from "./core/written-statement.ts";
 import type { DdlHandlerOptions } from "./ddl-options.ts";
 import type { DdlSteps } from "./ddl-steps.ts";
@@ -129,8 +129,7 @@ export function refuseRoutedUnion({ router, flavor }: DdlHandlerOptions, stateme
   const options =
     statement.kind === "createTable" ? statement.options : statement.changes.flatMap((one) => (one.kind === "options" ? one.options : []));
   const union = options.find((option) => option.name === "UNION");
-  const names = union === undefined ? [] : (outlineStatement(`ALTER TABLE t UNION=${union.value}`, { flavor })?.names ?? []);
-  for (const part of names.filter(({ role }) => role === "member")) {
+  for (const part of union === undefined ? [] : unionParts(`UNION=${union.value}`, flavor)) {
     const route = router.route(part.schema ?? home, part.name);
     if (route.table === part.name && route.schema === (part.schema ?? router.route(home, name).schema)) continue;
     const problem = `its UNION names ${part.name}, which a route has put into ${quoteTable(route.schema, route.table)}`;

@@ -23,7 +23,7 @@ export async function refuseReplayedAlters(
  * Earlier rows would be read by the later places or members, a second DROP would hit the column that has taken the name, and a second
  * exchange would undo the first.
  */
-function changesMeaning(change: AlterChange): boolean {
+export function changesMeaning(change: AlterChange): boolean {
   if (change.kind === "exchangePartition") return true;
   if (change.kind !== "modifyColumn" && change.kind !== "changeColumn") return retiredBy(change).length > 0;
   return change.position !== undefined || change.column.type.members !== undefined || retiredBy(change).length > 0;

@@ -21,7 +21,6 @@ import { createServers, type Servers } from "../compare/servers.ts";
 import { settle } from "../compare/task-comparison.ts";
 import type { SubtaskConfig } from "../config/subtask-config.ts";
 import { dmErrors, isServerFault } from "../errors.ts";
-import type { EventFilter } from "../filter/core/event-filter.ts";
 import type { Router } from "../filter/core/router.ts";
 import type { TaskSubtasks } from "../shard/key-collisions.ts";
 import { comparedKey, surplusKey } from "../target/row-warning-store.ts";
@@ -42,7 +41,8 @@ export interface RowGuardOptions {
   readonly target: Target;
   readonly isOtherFamily: boolean;
   readonly router: Router;
-  readonly eventFilter: EventFilter;
+  readonly isFiltered: (schema: string, table: string) => boolean;
+  readonly mayHaveKeptRows: (schema: string, table: string) => boolean;
   readonly filterEffects: Pick<FilterEffects, "areIdle">;
   readonly tables: Pick<Tables, "isWanted" | "originOf">;
   readonly hasApplied: (position: Position) => boolean;
@@ -157,7 +157,7 @@ export class RowGuard {
     // The task filters its rows, or it has a warning about its definition.
     if (table === null) return "unknown";
     // A parent's filtered delete leaves references that the source has set to NULL.
-    const { isFiltered } = scopeOfTask(this.#options.config);
+    const { isFiltered } = this.#options;
     if (pairing.ancestors.length > 0 && pairing.sources.some(({ schema, name }) => isFiltered(schema, name))) return "unknown";
     try {
       const isRebuilt = marks.some((mark) => mark.isRebuilt);

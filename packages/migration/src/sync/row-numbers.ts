@@ -106,7 +106,7 @@ export async function checkNumbers(
   // As when duplicates are removed: the source has no numbers left to compare with, but the rows can be compared once they are gone here too.
   if (fate?.alters.some((alter) => dropsColumn(alter, number.name)) === true) {
     const reason = `they were numbered in ${id}, which the source has dropped since`;
-    return definitions.warnOfRows(surplusKey(place), () => dmErrors.rowsInDoubt([place, reason]));
+    return definitions.warn(surplusKey(place), () => dmErrors.rowsInDoubt([place, reason]));
   }
   if (fate !== null && Number(count) <= comparedRowsMax) {
     const there = await (await source()).query(rowsOf(quoteTable(fate.place.schema, fate.place.name)), signal).catch((error: unknown) => {
@@ -118,7 +118,7 @@ export async function checkNumbers(
       const [shown, reason] = [quoteTable(schema, name), `the source has changed too many of them since to confirm their new ${id}`];
       // It takes two rows to change places, and an empty table has none left to differ.
       if (there.rows.length > 0 && unconfirmed(here.rows, there.rows).length >= (takesCounter ? 1 : 2))
-        definitions.warnOfRows(`${shown} ${reason}`, () => dmErrors.rowsInDoubt([shown, reason]));
+        definitions.warn(`${shown} ${reason}`, () => dmErrors.rowsInDoubt([shown, reason]));
       return;
     }
   }

@@ -1,9 +1,17 @@
 /** `binlog-schema`: the structures that replication keeps in its checkpoint, shown and changed while the task is paused. */
-import type { World } from "@skein/base";
-import { definitionToStatement, openConnection, parseCreateTable, printStatement, quoteTable, type TableDefinition } from "@skein/mysql";
+import { timeLimit, type World } from "@skein/base";
+import {
+  definitionToStatement,
+  openConnection,
+  type Position,
+  parseCreateTable,
+  printStatement,
+  quoteTable,
+  type TableDefinition,
+} from "@skein/mysql";
 import type { SubtaskConfig } from "../config/subtask-config.ts";
 import { endpointOf } from "../endpoint.ts";
-import { dmErrors } from "../errors.ts";
+import { dmErrors, isServerFault } from "../errors.ts";
 import type { Router } from "../filter/core/router.ts";
 import { createCheckpointStore } from "../target/checkpoint-store.ts";
 import { bytesOf, textOf } from "../target/core/meta-tables.ts";
@@ -12,6 +20,10 @@ import { excerpt } from "./core/excerpt.ts";
 import { LogOrder } from "./core/log-order.ts";
 import { oneLine } from "./core/one-line.ts";
 import { keyOf } from "./core/table-key.ts";
+import { LogHistory } from "./log-history.ts";
+import { PendingAlters } from "./pending-alters.ts";
+import { changesMeaning } from "./replayed-alters.ts";
+import { readLoggingServer } from "./server-defaults.ts";
 import { parseTableInfo, placesOf } from "./structures.ts";
 
 export interface SchemaCommand {
@@ -71,8 +83,38 @@ export async function runSchemaCommand(context: SchemaCommandContext, command: S
       // The subtask is paused: taking over here only shuts out one that was thought dead.
       await target.takeOver(signal);
       await store.save(null, [statement], signal);
-      return "";
+      return command.fromSource && checkpoint.global !== null ? await warningOfLaterAlter(context, command, position, signal) : "";
     }
+  }
+}
+
+const readAheadMsMax = 15_000;
+
+/** The source's present structure is right only for rows after such an ALTER. */
+async function warningOfLaterAlter(
+  { world, config }: SchemaCommandContext,
+  { database, table }: SchemaCommand,
+  checkpoint: Position,
+  signal: AbortSignal,
+): Promise<string> {
+  const endpoint = endpointOf(config.from);
+  const risk = `Rows before an ALTER of ${quoteTable(database, table)} that moves, drops or redefines columns would be misread`;
+  using limit = timeLimit(world.clock, readAheadMsMax, [signal]);
+  try {
+    await using source = await openConnection(world, endpoint, { mode: "text", signal: limit.signal });
+    const history = new LogHistory(world, endpoint, async () => source);
+    const pending = new PendingAlters({ ...(await readLoggingServer(source, limit.signal)), history, position: () => checkpoint });
+    const isAhead = (await pending.list(limit.signal)).some(
+      (each) =>
+        each.kind === "alterTable" && each.table.schema === database && each.table.name === table && each.changes.some(changesMeaning),
+    );
+    return isAhead
+      ? `warning: ${risk}, and the task has yet to pass one. Unless it has stopped there, use --from-target before you resume`
+      : "";
+  } catch (error) {
+    signal.throwIfAborted();
+    if (!limit.isOver && !isServerFault(error)) throw error;
+    return `warning: ${risk}, and the binlog could not be searched for one`;
   }
 }
 

@@ -87,12 +87,10 @@ export async function refuseSharedAlter(
   if (loss !== null) throw dmErrors.shardValuesMixed([merged.shard, loss, merged.target]);
   if (movesCascades) {
     const reason = `a cascading foreign key was added to or dropped from ${merged.target} for all its shards at once`;
-    definitions.warnOfRows(reason, () => dmErrors.rowsInDoubt([merged.shard, reason]));
+    definitions.warn(reason, () => dmErrors.rowsInDoubt([merged.shard, reason]));
   }
   for (const { name, reason } of uneven)
-    definitions.warnOfRows(`${merged.target} ${name} ${reason}`, () =>
-      dmErrors.shardValues([quoteIdentifier(name), merged.target, reason]),
-    );
+    definitions.warn(`${merged.target} ${name} ${reason}`, () => dmErrors.shardValues([quoteIdentifier(name), merged.target, reason]));
 }
 
 /** A table that the source creates may have rows in the target already, as after a trial run or a DROP that a filter ignored. */
@@ -107,7 +105,7 @@ export async function warnOfLeftovers(options: DdlHandlerOptions, logged: Logged
   await warnOfNewMerge(options, table, route, signal);
   const isFilled = await hasRows(target, bytesOf(name), signal).catch(nullWhenClosed);
   if (isFilled === true && !(await isMerged(options, table, event, signal)))
-    definitions.warnOfRows(`${name} had rows`, () => dmErrors.leftoverRows([name]));
+    definitions.warn(`${name} had rows`, () => dmErrors.leftoverRows([name]));
 }
 
 /** The prechecks see only the merges that exist at the start. A route that gives one name to a pattern asks for later ones too. */
@@ -119,7 +117,7 @@ async function warnOfNewMerge(options: DdlHandlerOptions, table: PlaceName, rout
   const other = (await taskTables(signal)).find((each) => !isSelf(each) && tableName(each.route) === target);
   if (other === undefined) return;
   const names = [quoteTable(table.schema, table.name), `${quoteTable(other.schema, other.table)} of ${other.source}`, target] as const;
-  definitions.warnOfRows(`${target} is merged`, () => dmErrors.newMerge([...names]));
+  definitions.warn(`${target} is merged`, () => dmErrors.newMerge([...names]));
 }
 
 /** Adding a column that the target has already is skipped, so its rows keep values that the source's need not get. */
@@ -151,7 +149,7 @@ export async function warnOfPresentColumns(
   if (columns.length === 0) return;
   const name = quoteTable(table.schema, table.name);
   const reason = `the target already had ${columns.map((column) => quoteIdentifier(column)).join(", ")}, and kept its own values when the source added the same`;
-  definitions.warnOfRows(`${name} ${reason}`, () => dmErrors.rowsInDoubt([name, reason]));
+  definitions.warn(`${name} ${reason}`, () => dmErrors.rowsInDoubt([name, reason]));
 }
 
 function lacksDefault({ name, nullable, defaultSql }: ColumnDefinition): string {

@@ -56,7 +56,7 @@ export async function checkSkipped(
     if (!(await hasRows(target, bytesOf(quoteTable(there.schema ?? event.schema, there.name)), signal))) continue;
     const name = quoteTable(source.schema, source.name);
     const reason = `the statement that replaced ${moved} was skipped, since the target seemed to have it already`;
-    definitions.warnOfRows(`${name} ${reason}`, () => dmErrors.rowsInDoubt([name, reason]));
+    definitions.warn(`${name} ${reason}`, () => dmErrors.rowsInDoubt([name, reason]));
   }
 }
 

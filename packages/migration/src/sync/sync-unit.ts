@@ -339,6 +339,10 @@ class Syncer implements SyncUnit {
     const wereIdle = stored.global === null ? (copy ?? earlierCopy) !== null : stored.global.areFiltersIdle === true;
     const filterEffects = new FilterEffects(config, wereIdle, (areFiltersIdle) => store.keep({ areFiltersIdle }));
     const eventFilter = filterEffects.watch(createEventFilter(config.filters, { caseSensitive }));
+    const { isFiltered } = scopeOfTask(config);
+    const mayHaveKeptRows = (schema: string, table: string) =>
+      isFiltered(schema, table) || (!filterEffects.areIdle && eventFilter.hasRulesFor(schema, table));
+    const keptRows = { isFiltered, mayHaveKeptRows };
     const filterZone =
       config.timezone !== "" || config.expressionFilters.length === 0 ? config.timezone : await defaultZone(target, signal);
     const expressionFilter = createExpressionFilter(config.expressionFilters, {
@@ -379,6 +383,7 @@ class Syncer implements SyncUnit {
       router,
       eventFilter,
       expressionFilter,
+      isPartialCopy: whereOf(config) !== "",
       online,
       saved: structures.saved,
       copy: placedCopy,
@@ -430,8 +435,7 @@ class Syncer implements SyncUnit {
           { caseSensitive },
         ),
         expressionFilter,
-        isFiltered: scopeOfTask(config).isFiltered,
-        filterEffects,
+        ...keptRows,
         router,
         online,
         shadowRows,
@@ -496,7 +500,7 @@ class Syncer implements SyncUnit {
     const tracked = (schema: string, table: string) => (shards?.holds.isEmpty === false ? null : tables.current(schema, table));
     const replication = { tracked, target, foldName, router, filter, tables, filterRisks, hasApplied, isSharded: shards !== null };
     const { subtasks, pace } = this.#options;
-    const watched = { world, log, config, subtasks, warnings, target, router, eventFilter, filterEffects, tables, hasApplied, pace };
+    const watched = { world, log, config, subtasks, warnings, target, router, filterEffects, tables, hasApplied, pace, ...keptRows };
     const rowGuard =
       altered === null ? null : new RowGuard({ ...watched, altered, isOtherFamily: flavor !== target.flavor }, this.#rowGuard);
     this.#rowGuard = rowGuard;

@@ -82,6 +82,8 @@ export interface TablesOptions extends PastStructuresOptions {
   readonly filter: TableFilter;
   readonly eventFilter: EventFilter;
   readonly expressionFilter: ExpressionFilter;
+  /** The copy has left rows out. */
+  readonly isPartialCopy?: boolean;
   /** Null if `online-ddl` is off. */
   readonly online: OnlineDdl | null;
   /** Structures of an earlier run at the checkpoint, by `keyOf`. */
@@ -366,7 +368,7 @@ export class Tables {
       rows: {
         plan: underFilters(plan, {
           skipsInserts: filter?.skipsInserts === true || decide("insert") === "ignore",
-          skipsUpdates: filter?.skipsUpdates === true || decide("update") === "ignore",
+          mayBeStale: filter?.skipsUpdates === true || decide("update") === "ignore" || this.#options.isPartialCopy === true,
         }),
         decoder: createRowDecoder(map, definition, exactJson),
         periodEnd: periodEndOf(definition),

@@ -15,6 +15,7 @@ import { bytesOf } from "../target/core/meta-tables.ts";
 import { excerpt } from "./core/excerpt.ts";
 import type { PlaceName } from "./core/written-statement.ts";
 import { type DdlHandlerOptions } from "./ddl-options.ts";
+import { refuseAlterOfFilteredRows, strictForKeptRows } from "./filtered-rows.ts";
 import { parseOwn } from "./logged-ddl.ts";
 import { refuseOwnValues } from "./refused-alters.ts";
 import { readServerDefaults } from "./server-defaults.ts";
@@ -38,7 +39,12 @@ export function checkSwap(options: DdlHandlerOptions, statement: DdlStatement, e
 }
 
 /** A swap is logged without the settings that only an ALTER uses. The tool's session had the source's defaults. */
-export async function withToolSession(options: DdlHandlerOptions, swap: QueryEvent, signal: AbortSignal): Promise<QueryEvent> {
+export async function withToolSession(
+  options: DdlHandlerOptions,
+  { realSchema, realTable, ddls }: Extract<OnlineDdlAction, { readonly kind: "execute" }>,
+  swap: QueryEvent,
+  signal: AbortSignal,
+): Promise<QueryEvent> {
   const source = await options.source();
   const { rows } = await source.query("SELECT @@global.time_zone, @@global.explicit_defaults_for_timestamp", signal);
   const [timeZone = null, isExplicit] = rows[0] ?? [];
@@ -47,8 +53,9 @@ export async function withToolSession(options: DdlHandlerOptions, swap: QueryEve
     const collation = ids.get(name);
     return collation === undefined ? [] : { charset, collation };
   });
+  const statements = () => ddls.flatMap((sql) => parseOwn(options, sql));
   return {
-    ...swap,
+    ...(await strictForKeptRows(options, { schema: realSchema, name: realTable }, statements, swap, signal)),
     timeZone: swap.timeZone ?? timeZone,
     explicitDefaultsForTimestamp: swap.explicitDefaultsForTimestamp ?? isExplicit === "1",
     defaultCollations: swap.defaultCollations.length > 0 ? swap.defaultCollations : collations,
@@ -71,6 +78,7 @@ export async function checkTool(
     await refuseSharedAlter(options, table, parseOwn(options, sql), { ...event, sql }, signal);
   }
   const statements = ddls.flatMap((sql) => parseOwn(options, sql));
+  await refuseAlterOfFilteredRows(options, table, () => statements, event, signal);
   if (isDue && !options.steps.isRepeat) await warnOfPresentColumns(options, table, statements, event, signal);
   await checkToolValues(options, { table, shadow: { schema: ghostSchema, name: ghostTable }, statements }, event, signal);
 }

@@ -32,7 +32,7 @@ export async function checkToolValues(options: ToolValuesOptions, swap: ToolSwap
   const count = shadowRows.take(shadow.schema, shadow.name);
   if (!tables.isWanted(table.schema, table.name) || tables.isCopied(table.schema, table.name, event.end)) return;
   const name = quoteTable(table.schema, table.name);
-  const warn = (problem: string) => definitions.warnOfRows(`${name} ${problem}`, () => dmErrors.toolValues([name, problem]));
+  const warn = (problem: string) => definitions.warn(`${name} ${problem}`, () => dmErrors.toolValues([name, problem]));
   const record = online?.recordOf(shadow.schema, shadow.name);
   if (record?.isDetached) warn("its triggers were dropped before the swap, so the source has lost any changes made in between");
   if (record?.isBypassed) warn("it was truncated or altered during the run, which the swap has undone in the source");
@@ -68,7 +68,7 @@ export async function checkToolValues(options: ToolValuesOptions, swap: ToolSwap
   // The count misses what the new key has cascaded in the shadow, since that is not logged.
   if (changes.some(addsCascade) && (await hasRows(target, there, signal))) {
     const problem = "its new foreign key may have cascaded in the tool's table during the run";
-    definitions.warnOfRows(surplusKey(quoteTable(to.schema, to.table)), () => dmErrors.toolValues([name, problem]));
+    definitions.warn(surplusKey(quoteTable(to.schema, to.table)), () => dmErrors.toolValues([name, problem]));
   }
   const hasMoreThan = (rows: number) => hasRows(target, `(SELECT 1 FROM ${there} LIMIT 1 OFFSET ${Math.max(0, rows)}) AS more`, signal);
   if (count !== undefined && eventFilter.decide({ schema: table.schema, table: table.name, eventType: "delete" }) === "do") {

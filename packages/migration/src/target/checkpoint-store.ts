@@ -100,7 +100,7 @@ function storedPosition(position: Position | null = null): StoredPosition | unde
 }
 
 /** The `table_info` of a global row, with what another such row knows about comparing its tables. Null if that adds nothing. */
-export function withAlteredTablesOf(own: string, other: string): string | null {
+export function withComparisonFactsOf(own: string, other: string): string | null {
   const [facts, more] = [own, other].map((text) => JSON.parse(text) as StoredFacts | null);
   const areFiltersIdle = facts?.areFiltersIdle && more?.areFiltersIdle;
   if (more?.alteredTables === undefined && areFiltersIdle === facts?.areFiltersIdle) return null;

@@ -51,6 +51,25 @@ test("a kept row is in the way of a new one with its unique value", () => {
   expect(risks("(id int AUTO_INCREMENT PRIMARY KEY, mail int)", ["c: delete"])).toEqual([]);
 });
 
+test("so is a row whose update was filtered", () => {
+  expect(risks("(id int AUTO_INCREMENT PRIMARY KEY, mail int UNIQUE)", ["c: update"])).toEqual([expect.stringContaining("a unique value")]);
+});
+
+test("a filtered row without a key can be taken for its twin", () => {
+  const rule = {
+    name: "f",
+    schema: "d",
+    table: "c",
+    insertValueExpr: "v = 1",
+    updateOldValueExpr: "",
+    updateNewValueExpr: "",
+    deleteValueExpr: "",
+  };
+  const judge = createFilterRisks({ filters: [], expressionFilters: [rule], caseSensitive: false }, () => true);
+  const found = (columns: string) => judge(parseCreateTable(`CREATE TABLE c (${columns})`, { flavor: "mysql", schema: "d" }), null, false);
+  expect([found("v int"), found("v int PRIMARY KEY")]).toMatchObject([[{ detail: expect.stringContaining("the same values") }], []]);
+});
+
 test("a replaced row vanishes if only inserts are filtered", () => {
   expect(risks("(id int PRIMARY KEY, mail int UNIQUE)", ["c: insert"])).toEqual([expect.stringContaining("a REPLACE")]);
   expect(risks("(id int PRIMARY KEY, mail int)", ["c: insert"])).toEqual([]);

@@ -84,9 +84,19 @@ export function createFilterRisks(config: Filters, isMigrated: (schema: string, 
     const isCounted = source.columns.some(({ autoIncrement }) => autoIncrement === true);
     return isCounted ? moved : ["after a filtered update of its key, later changes miss the row or hit another", ...moved];
   };
-  const uniqueGaps = (source: TableDefinition, there: TableDefinition) =>
-    heldBack(source, "delete") !== "none" && mayReuseKey(there, source) && heldBack(source, "insert") !== "all"
-      ? ["its deletes are filtered, so a new row can take a unique value of a kept one, which stops the task or replaces that row"]
+  const uniqueGaps = (source: TableDefinition, there: TableDefinition) => {
+    const cause = (["delete", "update"] as const).find((change) => heldBack(source, change) !== "none");
+    // `keyGaps` covers the key by which rows are found.
+    const isAtRisk = mayReuseKey(there, source) && (cause === "delete" || there.indexes.filter(isUnique).length > 1);
+    return cause !== undefined && isAtRisk && heldBack(source, "insert") !== "all"
+      ? [`its ${cause}s are filtered, so a new row can take a unique value of a kept one, which stops the task or replaces that row`]
+      : [];
+  };
+  const twinGaps = (source: TableDefinition) =>
+    heldBack(source, "insert") === "some" &&
+    !hasRowKey(source) &&
+    changes.some((change) => change !== "insert" && heldBack(source, change) !== "all")
+      ? ["it has no key, so a change of a filtered row can hit a replicated one with the same values"]
       : [];
   const replaceGaps = (source: TableDefinition) =>
     heldBack(source, "insert") !== "none" && source.indexes.filter(isUnique).length > 1 && heldBack(source, "delete") !== "all"
@@ -125,6 +135,7 @@ export function createFilterRisks(config: Filters, isMigrated: (schema: string, 
         ...partitionGaps(events, source),
         ...keyGaps(source),
         ...uniqueGaps(source, existing ?? source),
+        ...twinGaps(source),
         ...replaceGaps(source),
         ...ruleGaps(source),
         ...functionGaps(source),

@@ -1,5 +1,6 @@
 /** What one clause of an ALTER TABLE means for the table that shards are merged into. */
 import type { AlterChange, ColumnDefinition, DdlStatement } from "@skein/mysql";
+import { getsNullDocument } from "../../sync/core/alter-for-mariadb.ts";
 import { columnOf, hasKey, holds, indexOf, isSameIndex, isUnique, nameOf, readsClock, type Structure } from "./structure.ts";
 
 export type Effect =
@@ -36,10 +37,6 @@ export function describeChange(sql: string, statement: DdlStatement, before: Str
   const effect = combined(effects, hasKey(before) && lacks.key !== true);
   const isMisfilled = lacks.nullDocuments === true && effect.kind === "addColumn" && getsNullDocument(effect.column);
   return { sql, effect: isMisfilled ? together("other") : effect, retires };
-}
-
-function getsNullDocument({ type, nullable, defaultSql, generated }: ColumnDefinition): boolean {
-  return type.name === "json" && !nullable && defaultSql === undefined && generated === undefined;
 }
 
 /** ALTER IGNORE keeps one row per new key, which in the target would be one of all shards. */

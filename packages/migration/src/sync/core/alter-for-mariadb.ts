@@ -1,5 +1,5 @@
 /** What MySQL leaves alone when it changes a table, written out for a MariaDB target. */
-import { type AlterTable, type DdlStatement, definitionToStatement, type TableDefinition } from "@skein/mysql";
+import { type AlterTable, type ColumnDefinition, type DdlStatement, definitionToStatement, type TableDefinition } from "@skein/mysql";
 import { type AlteredTable, defaultCharsetOf, withChecksApart } from "./explicit-alter.ts";
 
 type Change = AlterTable["changes"][number];
@@ -9,16 +9,21 @@ export function alterForMariadb(statement: AlterTable, table: AlteredTable): Alt
   return withoutConvertedJson({ ...statement, changes }, table);
 }
 
-/** MySQL fills a new JSON NOT NULL column with the document `null`. In MariaDB that takes a default, which a second statement drops. */
+type NewColumn = ColumnDefinition | Extract<Change, { readonly kind: "addColumn" }>["column"];
+
+/** MySQL fills a new JSON NOT NULL column with the document `null`. */
+export function getsNullDocument({ type, nullable, defaultSql, generated }: NewColumn): boolean {
+  return type.name === "json" && nullable === false && defaultSql === undefined && generated === undefined;
+}
+
+/** In MariaDB such documents take a default, which a second statement drops. */
 export function withNullDocuments(statement: DdlStatement): DdlStatement[] {
   if (statement.kind !== "alterTable") return [statement];
   const drops: Change[] = [];
   const changes = statement.changes.map((change): Change => {
-    if (change.kind !== "addColumn") return change;
-    const { name, type, nullable, defaultSql, generated } = change.column;
-    if (type.name !== "json" || nullable !== false || defaultSql !== undefined || generated !== undefined) return change;
+    if (change.kind !== "addColumn" || !getsNullDocument(change.column)) return change;
     // MariaDB insists on a default for a column that inserts cannot see.
-    if (change.column.invisible !== true) drops.push({ kind: "alterColumnDefault", name });
+    if (change.column.invisible !== true) drops.push({ kind: "alterColumnDefault", name: change.column.name });
     return { ...change, column: { ...change.column, defaultSql: "('null')" } };
   });
   if (drops.length === 0) return [{ ...statement, changes }];

@@ -69,7 +69,7 @@ describe("statements", () => {
     expect(statements(5)).toEqual([
       insert(5),
       "INSERT IGNORE INTO `s`.`c` (`id`,`v`) VALUES (9,1)",
-      "DELETE FROM `s`.`c` WHERE `id` IN (9)",
+      "DELETE FROM `s`.`c` WHERE `id` IN (9) AND ROW_COUNT() = 1",
     ]);
   });
 

@@ -84,9 +84,13 @@ export class Operators {
   }
 
   at(position: Position): readonly Operator[] {
-    if (this.#byPlace.size === 0) return [];
+    return this.#byPlace.size === 0 ? [] : (this.#byPlace.get(placeOf(position)) ?? []);
+  }
+
+  /** Like `at`, for the one who carries them out, so that they do not count as missed. */
+  meet(position: Position): readonly Operator[] {
     this.#awaited.delete(placeOf(position));
-    return this.#byPlace.get(placeOf(position)) ?? [];
+    return this.at(position);
   }
 
   list(): readonly Operator[] {

@@ -1,5 +1,6 @@
 /** What an ALTER does to a row only because of the table's other rows. */
 import { type AlterChange, type DdlStatement, findColumn, quoteIdentifier, type TableDefinition } from "@skein/mysql";
+import { addsRule } from "./tool-difference.ts";
 
 export interface RowEffect {
   /** What it would do in a table with other rows. */
@@ -17,7 +18,7 @@ export function effectsOfOtherRows(statement: DdlStatement, before: TableDefinit
   return [
     ...(dropsUnlisted ? [{ effect: "delete those whose values are no longer listed", condition: "TRUE" }] : []),
     ...numbered.map((condition) => ({ effect: "give them other numbers, and later changes would hit the wrong ones", condition })),
-    ...(ignore === true && changes.some(addsRule)
+    ...(ignore === true && changes.some((change) => addsRule(change) || convertsValues(change))
       ? [{ effect: "drop other duplicates, or other rows that break the new rule", condition: "TRUE" }]
       : []),
   ];
@@ -28,12 +29,6 @@ function numberedRows(change: AlterChange, before: TableDefinition): string | nu
   const old = findColumn(before.columns, change.kind === "changeColumn" ? change.from : change.column.name);
   if (old === undefined || change.kind === "addColumn") return "TRUE";
   return old.autoIncrement ? null : `COALESCE(${quoteIdentifier(old.name)}, 0) = 0`;
-}
-
-function addsRule(change: AlterChange): boolean {
-  if (change.kind === "addIndex") return change.index.kind === "primary" || change.index.kind === "unique";
-  if (change.kind === "addColumn") return (change.column.keys ?? change.column.checks ?? change.column.references) !== undefined;
-  return /^(?:addCheck|addForeignKey|addPeriod|partitionBy|reorganizePartition)$/.test(change.kind) || convertsValues(change);
 }
 
 export const convertsValues = ({ kind }: AlterChange): boolean =>

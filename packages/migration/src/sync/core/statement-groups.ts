@@ -101,10 +101,8 @@ export class StatementGroups {
 export function passingStatements(plan: TablePlan, row: Row): ByteString[] {
   const insert = `INSERT IGNORE INTO ${plan.target} ${plan.columnList} VALUES ${valuesText(plan, row)}`;
   const { head, tail } = frame("delete", plan);
-  // If the insert was ignored, the key finds another row that its collation treats as equal.
-  const counter = plan.columns.find(({ sourceIndex }, at) => sourceIndex === plan.counterIndex && plan.key?.includes(at) !== true);
-  const sameNumber = counter === undefined ? "" : ` AND ${counter.sqlName}${counter.matches(row[plan.counterIndex] ?? null)}`;
-  return [insert, head + keyText(plan, row) + tail + sameNumber];
+  // If the insert was ignored, the key finds the row that was in its way.
+  return [insert, `${head}${keyText(plan, row)}${tail} AND ROW_COUNT() = 1`];
 }
 
 export function upsertTail(assigned: readonly PlanColumn[]): ByteString {

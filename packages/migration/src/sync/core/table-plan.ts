@@ -391,9 +391,9 @@ function foldOf(parts: readonly Fold[] | null): (row: Row) => string | null | un
 }
 
 /** A batch writes an update as an insert that overwrites, which would bring in a row whose own insert was skipped. */
-export function underFilters(plan: TablePlan, filters: { readonly skipsInserts: boolean; readonly skipsUpdates: boolean }): TablePlan {
+export function underFilters(plan: TablePlan, filters: { readonly skipsInserts: boolean; readonly mayBeStale: boolean }): TablePlan {
   const ordered = filters.skipsInserts && !plan.isSequence ? { ...plan, identity: null, countsRows: false } : plan;
-  return filters.skipsUpdates ? { ...ordered, mayBeStale: true } : ordered;
+  return filters.mayBeStale ? { ...ordered, mayBeStale: true } : ordered;
 }
 
 /** The value of the AUTO_INCREMENT column, if the row has one. */

@@ -56,7 +56,7 @@ export function toolDifferences(change: ToolChange): ToolDifference[] {
 export function mayLoseRows({ before, after, changes }: ToolChange): boolean {
   const oldKeys = uniqueKeys(before);
   return (
-    changes.some((change) => effectOf(change) === "rule") ||
+    changes.some(addsRule) ||
     after.columns.some(({ name, check }) => check !== undefined && check !== named(before, name)?.check) ||
     uniqueKeys(after).some((key) => !oldKeys.includes(key))
   );
@@ -69,6 +69,9 @@ export function addsCascade({ before, after }: ToolChange): boolean {
       .map(({ columns, referencedTable, onDelete, onUpdate }) => JSON.stringify([columns, referencedTable, onDelete, onUpdate]));
   return cascadesOf(after).some((key) => !cascadesOf(before).includes(key));
 }
+
+/** Existing rows may break it. */
+export const addsRule = (change: AlterChange): boolean => effectOf(change) === "rule";
 
 /** On which rows the table has. The values of columns are judged by the two definitions. */
 function effectOf(change: AlterChange): "none" | "rule" | "other" {
