@@ -481,6 +481,13 @@ export const unitErrors = {
     "Replication continues. When the source can take the load, please run `validation repair --all-rows`, which clears this warning if all rows are equal.",
     { level: "medium", scope: "upstream" },
   ),
+  sourceCrashed: syncUnit(
+    36197,
+    (file: string) =>
+      `the source crashed at the end of ${file}, and since its innodb_flush_log_at_trx_commit is not 1, it may have lost commits that the target has`,
+    "Replication continues. Please run `validation repair --all-rows`, which lists the rows that differ, and clears this warning if there are none.",
+    { level: "medium", scope: "upstream" },
+  ),
   checkpointBeforeCutover: syncUnit(
     36194,
     () =>

@@ -85,12 +85,17 @@ export async function landmarkOf(world: World, log: SourceLog, signal: AbortSign
 
 /** The time of a file's first event; 0 if the source sends none. */
 export async function createdSecondsOf(world: World, log: SourceLog, file: string, signal: AbortSignal): Promise<number> {
+  return (await formatOf(world, log, file, signal))?.timestamp ?? 0;
+}
+
+/** A file's first event. */
+export async function formatOf(world: World, log: SourceLog, file: string, signal: AbortSignal) {
   const start = { file, offset: firstOffset, gtidSet: null };
   for await (const events of openBinlogStream(world, log.endpoint, { serverId: 0, start, untilEnd: true, retryCountMax: 0, signal })) {
-    const format = events.find(({ kind }) => kind === "format");
-    if (format !== undefined) return format.timestamp;
+    const format = events.find((event) => event.kind === "format");
+    if (format !== undefined) return format;
   }
-  return 0;
+  return null;
 }
 
 /** The file named by the source's settings; null if they name none. */

@@ -359,3 +359,19 @@ test("--start-time on another server is reported as a change of server, whatever
   expect(status).toContain('"code":36193');
   expect(status).not.toContain('"code":36171');
 });
+
+test.each(families)("a crash of a %s source is reported if it can lose commits, and a shutdown is not", async (_family, startServer) => {
+  await using source = await startServer(world, { gtid: true });
+  await using target = await startMariadb(world);
+  const usual = await prepare(source, target, { copied: "CREATE TABLE t (id INT PRIMARY KEY)", logged: "INSERT t VALUES (1)" });
+  const config = { ...usual, enableGtid: true };
+  await catchUp(config);
+  const codesAfter = async (signal: "SIGTERM" | "SIGKILL", flushes: number) => {
+    await source.sql("FLUSH LOGS");
+    await source.kill(signal);
+    await source.restart();
+    await source.sql(`SET GLOBAL innodb_flush_log_at_trx_commit = ${flushes}; FLUSH LOGS`);
+    return (await doubtsOf(config)).map(({ code }) => code).filter((code) => code === 36197);
+  };
+  expect([await codesAfter("SIGTERM", 2), await codesAfter("SIGKILL", 1), await codesAfter("SIGKILL", 2)]).toEqual([[], [], [36197]]);
+});

@@ -27,6 +27,7 @@ import { createdSecondsOf, galeraCluster, landmarkOf, readSourceLog, type Source
 import type { Landmark } from "../target/checkpoint-store.ts";
 import type { LogOrder } from "./core/log-order.ts";
 import type { RowWarnings } from "./row-warnings.ts";
+import { fileOfLossyCrash } from "./source-crash.ts";
 import type { SourceLink } from "./source-link.ts";
 
 export interface LogWatchOptions {
@@ -78,8 +79,11 @@ export class LogWatch {
     if (beyond[0] !== undefined && (order.by === "file" || (await this.#reuses(beyond, log, "through", signal))))
       throw dmErrors.logReset([formatPosition(beyond[0])]);
     // Before the new landmark is kept, since no later run notices the change.
-    if (known?.owner === log.owner) await this.#warnOfReceived(known, log, signal);
-    else if (known !== null) await this.#warnOfFailover(known, log, watermarks, signal);
+    if (known?.owner === log.owner) {
+      await this.#warnOfReceived(known, log, signal);
+      const crashed = await fileOfLossyCrash(world, log, known, signal);
+      if (crashed !== null) this.#options.warnings.raise("crashed", () => dmErrors.sourceCrashed([crashed]));
+    } else if (known !== null) await this.#warnOfFailover(known, log, watermarks, signal);
     this.#note(now);
   }
 

@@ -256,7 +256,7 @@ export class BinlogDecoder {
       case eventType.rotate:
         return this.#rotate(body, context);
       case eventType.format:
-        return this.#formatEvent(context);
+        return this.#formatEvent(body, context);
       case eventType.rowsQuery:
         // The first byte is the length, cut to 8 bits: the rest of the event is the text.
         return { kind: "rowsQuery", sql: body.toString("utf8", 1), ...this.#facts(context, false) };
@@ -435,10 +435,12 @@ export class BinlogDecoder {
     return { kind: "rotate", nextFile, nextOffset, isArtificial, ...this.#facts(context, false) };
   }
 
-  #formatEvent(context: Context): BinlogEvent {
+  /** version u16 · server version, 50 bytes · time of the start u32 · … */
+  #formatEvent(body: Buffer, context: Context): BinlogEvent {
     this.#tables.clear();
     const { serverVersion, flavor, hasChecksums } = this.#format;
-    return { kind: "format", binlogVersion, serverVersion, flavor, hasChecksums, ...this.#facts(context, false) };
+    const isAtStartup = body.readUInt32LE(52) !== 0;
+    return { kind: "format", binlogVersion, serverVersion, flavor, hasChecksums, isAtStartup, ...this.#facts(context, false) };
   }
 
   #heartbeat(body: Buffer, context: Context): BinlogEvent {

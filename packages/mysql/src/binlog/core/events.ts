@@ -27,6 +27,8 @@ export interface FormatEvent extends EventFacts {
   readonly serverVersion: string;
   readonly flavor: "mysql" | "mariadb";
   readonly hasChecksums: boolean;
+  /** The server began this file when it started. A stream tells that only if it has the file from its first byte, and not by GTID. */
+  readonly isAtStartup: boolean;
 }
 
 export interface RotateEvent extends EventFacts {
