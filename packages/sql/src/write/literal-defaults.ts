@@ -1,6 +1,6 @@
 /** Defaults that are literals. That of a TIMESTAMP is an instant: it is stored in UTC, and written and shown in the session's time zone. */
 import { assigner, compile, defaultEvalSettings, formatter, SqlError, type SqlType, timestampType, type Value } from "@skein/expression";
-import { type ColumnDefinition, parseSqlExpression } from "@skein/mysql";
+import { type ColumnDefinition, canonicalDefault, parseSqlExpression } from "@skein/mysql";
 import type { PlanningContext } from "../context/context.ts";
 import { bindExpression } from "../plan/bind-expression.ts";
 import { writeErrors } from "./errors.ts";
@@ -38,6 +38,8 @@ export function withStoredDefault<T extends WithDefault>(column: T, planning: Pl
 }
 
 export function withShownDefault(column: ColumnDefinition, planning: PlanningContext): ColumnDefinition {
+  const { type, defaultSql } = column;
+  if (type.name === "float" && defaultSql !== undefined) return { ...column, defaultSql: canonicalDefault(defaultSql, type, "mysql") };
   return moveDefault(column, { from: storedTimeZone, to: planning.settings.timeZone }, planning);
 }
 

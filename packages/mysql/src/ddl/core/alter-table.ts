@@ -105,7 +105,7 @@ export function alterTable(table: TableDefinition, changes: readonly AlterChange
     const to = renames.get(key);
     if (to !== undefined) column = { ...column, name: to };
     for (const change of of("alterColumnDefault"))
-      if (sameName(change.name, old.name)) column = withDefault(column, change.defaultSql, context.flavor);
+      if (sameName(change.name, old.name)) column = withDefault(column, change.defaultSql, context);
     for (const change of of("alterColumnVisibility")) if (sameName(change.name, old.name)) column = withInvisible(column, change.invisible);
     columns.push(column);
   }
@@ -223,15 +223,15 @@ function convertColumn(column: ColumnDefinition, to: { readonly charset: string;
   return { ...column, type: { ...column.type, name, charset: charsetOfCollation(to.collation) ?? to.charset, collation: to.collation } };
 }
 
-function withDefault(column: ColumnDefinition, sql: string | undefined, flavor: ServerFlavor): ColumnDefinition {
+function withDefault(column: ColumnDefinition, sql: string | undefined, { flavor, hasExactDefaults }: BuildContext): ColumnDefinition {
   if (column.autoIncrement || column.generated !== undefined) return column;
   const { defaultSql: _, ...rest } = column;
   // MariaDB: a column that takes NULL always has a default.
   if (sql === undefined && flavor === "mariadb" && column.nullable) return { ...rest, defaultSql: "NULL" };
   // MySQL: a parenthesised literal is not an expression here, although it is in CREATE TABLE.
   const literal = /^\(\s*([-+]?[0-9.]+|'(?:[^'\\]|''|\\.)*')\s*\)$/s.exec(sql ?? "");
-  if (literal !== null && flavor === "mysql") return { ...rest, defaultSql: canonicalDefault(literal[1] as string, column.type, flavor) };
-  return sql === undefined ? rest : { ...rest, defaultSql: canonicalDefault(sql, column.type, flavor) };
+  const written = literal !== null && flavor === "mysql" ? literal[1] : sql;
+  return written === undefined ? rest : { ...rest, defaultSql: canonicalDefault(written, column.type, flavor, hasExactDefaults) };
 }
 
 function withInvisible(column: ColumnDefinition, invisible: boolean): ColumnDefinition {

@@ -3,8 +3,11 @@ import type { ColumnType } from "../../core/table.ts";
 import { isLargeType, isSizedType, typeFacts } from "../../core/type-facts.ts";
 import { type ServerFlavor, stringSql } from "./lexer.ts";
 
-/** `sql` as the parser gives it. Expressions come back as they are, up to the names of the current time. */
-export function canonicalDefault(sql: string, type: ColumnType, flavor: ServerFlavor): string {
+/**
+ * `sql` as the parser gives it. Expressions come back as they are, up to the names of the current time. `isExact` keeps the digits of a
+ * FLOAT that a server stores but does not print.
+ */
+export function canonicalDefault(sql: string, type: ColumnType, flavor: ServerFlavor, isExact = false): string {
   const now = /^CURRENT_TIMESTAMP(?:\((\d)\))?$/i.exec(sql);
   if (now !== null) {
     if (flavor === "mariadb") return `current_timestamp(${now[1] ?? ""})`;
@@ -17,7 +20,12 @@ export function canonicalDefault(sql: string, type: ColumnType, flavor: ServerFl
   // MariaDB takes any default of these as an expression.
   if (flavor === "mariadb" && literal.isNumber && isLargeType(type.name)) return inner;
   if (literal.isNumber && isSizedType(type.name) && needsServer(inner, type)) return sql;
-  const value = canonicalValue(literal.value, literal.isNumber, type, flavor);
+  const value = canonicalValue(
+    literal.value,
+    literal.isNumber,
+    isExact && type.name === "float" ? { ...type, name: "double" } : type,
+    flavor,
+  );
   if (value === undefined) return sql;
   if (type.name === "bit") return `b'${value}'`;
   const { family } = typeFacts[type.name];

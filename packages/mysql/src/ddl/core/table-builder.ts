@@ -47,6 +47,8 @@ export interface BuildContext {
   readonly explicitDefaultsForTimestamp: boolean;
   /** The text comes from SHOW CREATE TABLE, so no defaults are added. */
   readonly fromServer: boolean;
+  /** Rows are filled from the definition, so its defaults are those that a server stores, not those that it prints. */
+  readonly hasExactDefaults?: boolean;
   /** An ALTER adds foreign keys without copying the table. */
   readonly addsKeysInPlace?: boolean;
   /** Another table, when it is tracked: for the columns that foreign keys refer to. A schema of null is the table's own. */
@@ -204,7 +206,9 @@ export function buildColumn(
       // MySQL 9.7 takes a number as a member's name. MySQL 8 and MariaDB take it as its position.
       const takesName = context.flavor === "mysql" && context.version >= 90_700 && type.name === "enum";
       const isName = takesName && /^\d+$/.test(spec.defaultSql) && type.members?.includes(spec.defaultSql) === true;
-      column.defaultSql = isName ? `'${spec.defaultSql}'` : canonicalDefault(spec.defaultSql, type, context.flavor);
+      column.defaultSql = isName
+        ? `'${spec.defaultSql}'`
+        : canonicalDefault(spec.defaultSql, type, context.flavor, context.hasExactDefaults);
     } else if (spec.defaultSql === undefined && implicitTimestamp && !column.nullable && spec.onUpdateSql === undefined) {
       column.defaultSql = canonicalDefault(options.firstTimestamp ? now(type) : "'0000-00-00 00:00:00'", type, context.flavor);
       if (options.firstTimestamp) column.onUpdateSql = canonicalDefault(now(type), type, context.flavor);

@@ -84,6 +84,7 @@ function buildContext({ database }: FullName, draft: Draft): BuildContext {
     collations: {},
     explicitDefaultsForTimestamp: true,
     fromServer: false,
+    hasExactDefaults: true,
     tableOf,
   };
 }
