@@ -87,6 +87,8 @@ export interface Job extends JobEntry, JobPlan {
   readonly sql: string;
   readonly settings: Omit<Settings, "sqlMode"> & { readonly sqlMode: readonly string[] };
   readonly startedAtMs: number;
+  /** What NOW() gives in its session, which may have set `timestamp`. Absent in a job that an older server has stored. */
+  readonly nowMicros?: number;
   /** The lease of the server that runs the job. */
   readonly owner: number;
   readonly phase: keyof Phases;

@@ -79,6 +79,7 @@ function newJob(id: number, plan: JobPlan, { claims, context }: Draft, owner: nu
     sql: decodeUtf8(context.text.slice(0, sqlBytesMax)),
     settings: { ...context.settings, sqlMode: [...context.settings.sqlMode] },
     startedAtMs: context.world.clock.nowMs(),
+    nowMicros: context.evaluation.nowMicros,
     owner,
     phase: "prepare",
     position: 0,

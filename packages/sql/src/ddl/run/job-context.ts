@@ -24,7 +24,7 @@ export function jobContext(job: Job, surroundings: Surroundings): SessionContext
   const evaluation = {
     ...defaultEvalSettings,
     timeZone: job.settings.timeZone,
-    nowMicros: job.startedAtMs * 1000,
+    nowMicros: job.nowMicros ?? job.startedAtMs * 1000,
     noZeroDate: sqlMode.has("NO_ZERO_DATE"),
     noZeroInDate: sqlMode.has("NO_ZERO_IN_DATE"),
     errorForDivisionByZero: sqlMode.has("ERROR_FOR_DIVISION_BY_ZERO"),
