@@ -9,6 +9,7 @@
 import { type Position, type QueryEvent, quoteTable } from "@skein/mysql";
 import { classifyTargetErrno } from "../target/core/classify.ts";
 import { bytesOf, metaTableOptions, textLiteral, textOf } from "../target/core/meta-tables.ts";
+import { type JobWaiter, untilJobsEnd } from "../target/ddl-jobs.ts";
 import type { Target } from "../target/target.ts";
 import { isMissingTable, refusalIn } from "../target/target-errors.ts";
 import type { PlaceName } from "./core/written-statement.ts";
@@ -52,6 +53,7 @@ export function statementKey({ end: { file, offset, gtidSet } }: QueryEvent): st
 export type MakeWay = (error: unknown, tables: readonly PlaceName[], end: Position, signal: AbortSignal) => Promise<boolean>;
 
 export class DdlSteps {
+  readonly #waiter: JobWaiter;
   readonly #makeWay: MakeWay;
   #end: Position | null = null;
   readonly #target: Target;
@@ -62,7 +64,9 @@ export class DdlSteps {
   #next = 0;
   #skipped: number[] = [];
 
-  constructor(target: Target, makeWay: MakeWay) {
+  constructor(waiter: JobWaiter, makeWay: MakeWay) {
+    const { target } = waiter;
+    this.#waiter = waiter;
     this.#makeWay = makeWay;
     this.#target = target;
     this.#table = target.metaTable("ddl_step");
@@ -99,14 +103,19 @@ export class DdlSteps {
     const record = this.isRepeat ? this.#record : null;
     if (record == null || step.isRepeatable) return null;
     if (number < record.step) return record.skipped.includes(number) ? "wasThere" : "ranBefore";
-    return number === record.step && differs(record.before, await this.#look(step, signal)) ? "ranBefore" : null;
+    return number === record.step && (await this.#hasChanged(record.before, step, signal)) ? "ranBefore" : null;
+  }
+
+  async #hasChanged(before: Look, step: Step, signal: AbortSignal): Promise<boolean> {
+    await untilJobsEnd(this.#waiter, step.tables, signal);
+    return differs(before, await this.#look(step, signal));
   }
 
   async #execute(number: number, step: Step, signal: AbortSignal): Promise<StepOutcome> {
     const save = (before: Look) => this.#save({ place: this.#place, step: number, before, skipped: this.#skipped }, signal);
     const before = await this.#look(step, signal);
     await save(before);
-    const hasRun = async (within: AbortSignal) => !step.isRepeatable && differs(before, await this.#look(step, within));
+    const hasRun = async (within: AbortSignal) => !step.isRepeatable && (await this.#hasChanged(before, step, within));
     try {
       const isNew = await step.execute(hasRun).catch(async (error: unknown) => {
         if (this.#end === null || !(await this.#makeWay(error, step.tables, this.#end, signal))) throw error;

@@ -81,7 +81,7 @@ export class DdlHandler {
     };
     const options = { ...given, beforeExecute };
     this.#options = options;
-    this.#steps = new DdlSteps(options.target, (...refused) => dropLaterKeys(options, ...refused));
+    this.#steps = new DdlSteps(options, (...refused) => dropLaterKeys(options, ...refused));
     this.#zones = new TimeZones(options);
     this.#charsets = new SchemaCharsets(options);
     this.#readBack = new ReadBack(options);

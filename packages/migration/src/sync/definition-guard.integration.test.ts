@@ -181,6 +181,7 @@ test("a target that ignores letter case repeats cascades, reports names that it 
     "CREATE OR REPLACE TABLE user (id INT)",
     "RENAME TABLE IF EXISTS user TO other",
     "DROP DATABASE IF EXISTS D",
+    "CREATE DATABASE D; DROP DATABASE D",
   ]) {
     await check(source, folding, { copied: users, logged, stopsWith: 36061 });
     expect(await folding.sql("SELECT id FROM d.user")).toEqual([{ id: "1" }]);

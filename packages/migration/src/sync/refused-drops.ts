@@ -91,8 +91,8 @@ export async function refuseConditionalChange(
 }
 
 /**
- * Throws 36061 if a target that ignores letter case may drop or rename a table with another spelling than a conditional statement has.
- * `names` is empty for a schema.
+ * Throws 36061 if a target that ignores letter case may drop or rename a table with another spelling than a conditional statement, or one
+ * about a schema, has. `names` is empty for a schema.
  */
 export async function refuseDropOfTwin(
   options: DdlHandlerOptions,
@@ -103,7 +103,8 @@ export async function refuseDropOfTwin(
   const { tables, tracker, router, foldName, lowerCaseTableNames, pending, source, beforeExecute } = options;
   const { outline, event } = logged;
   if (outline === null || lowerCaseTableNames !== 0 || foldName("A") === "A") return;
-  if (!isConditional(outline)) return;
+  const isCertain = !isConditional(outline);
+  if (isCertain && outline.what !== "drop database" && outline.what !== "alter database") return;
   const database = names.length === 0 && logged.isLetPass() ? (outline.names[0]?.schema ?? event.schema) : null;
   const unknown = logged
     .unfiltered(names)
@@ -115,14 +116,16 @@ export async function refuseDropOfTwin(
   const present = (await listTables(await source(), signal)).map(({ schema, table }) => ({ schema, name: table }));
   // The source may have renamed or dropped the other table since.
   const changed = (await pending.list(signal)).flatMap(statementTables);
-  for (const { schema = event.schema, name } of [...present, ...changed]) {
+  // The source may also have moved the schema's own tables to the other spelling.
+  const lost = new Set(isCertain && database !== null ? tables.seenIn(database).names : []);
+  for (const { schema = event.schema, name } of [...present, ...changed].filter((table) => !lost.has(table.name))) {
     const route = router.route(schema, name);
     const own = database === null ? tableName(route) : route.schema;
     if (dropped.includes(own) || !dropped.some((each) => foldName(each) === foldName(own)) || !tables.isWanted(schema, name)) continue;
     if ((await tables.presentTargetDefinition(route.schema, route.table, signal)) === null) continue;
     await beforeExecute();
     const problem = `the target ignores letter case, and would drop or change ${tableName(route)}`;
-    const advice = "if it did nothing in the source, use `binlog skip`; otherwise run the statement in the target, and use `resume-task`";
+    const advice = "to keep that table as it is, use `binlog skip`; otherwise run the statement in the target, and use `resume-task`";
     throw dmErrors.ddlJob([excerpt(event.sql)], new Error(`${problem}; ${advice}`));
   }
 }

@@ -14,6 +14,6 @@ test("ends a session whose statement has an emoji", async () => {
   const ended = busy.query("SELECT '😀' face, GET_LOCK('busy', 0), SLEEP(60)").catch(() => "killed");
   await expect.poll(() => server.sql("SELECT IS_FREE_LOCK('busy') free"), { timeout: 15_000 }).toEqual([{ free: "0" }]);
   const control = new Control(world, endpoint, null);
-  await control.endSessions([Number(rows[0]?.[0])], never).finally(() => control.close());
+  await control.endSessions([Number(rows[0]?.[0])], () => "", never).finally(() => control.close());
   expect(await ended).toBe("killed");
 });

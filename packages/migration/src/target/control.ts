@@ -5,6 +5,7 @@ import { dmErrors } from "../errors.ts";
 
 export const takeOverWaitMaxMs = 60_000;
 const sessionCheckMs = 20;
+const lockNotFree = 3572;
 
 export class Control {
   readonly #world: World;
@@ -34,19 +35,25 @@ export class Control {
     return result;
   }
 
-  /** Kills these sessions and waits until they are gone, by which time their work is committed or rolled back. */
-  async endSessions(ids: readonly number[], signal: AbortSignal): Promise<void> {
+  /**
+   * Kills these sessions and waits until they are gone, by which time their work is committed or rolled back. TiDB does not list those
+   * of its other servers, but in a transaction each holds the row that its `lockQuery` locks.
+   */
+  async endSessions(ids: readonly number[], lockQuery: (id: number) => string, signal: AbortSignal): Promise<void> {
     if (ids.length === 0) return;
     const startedMs = this.#world.clock.monotonicMs();
     for (;;) {
-      const alive = await this.run((control) => ownSessions(control, ids, signal), signal);
-      if (alive.length === 0) return;
-      for (const id of alive) {
-        // It may have ended by now.
-        await this.run((control) => control.execute(`KILL ${control.isTiDB ? "TIDB " : ""}${id}`, signal), signal).catch(
-          ignoreServerRefusal,
-        );
-      }
+      const kills = await this.run(async (control) => {
+        const here = await ownSessions(control, ids, signal);
+        if (!control.isTiDB) return here.map((id) => `KILL ${id}`);
+        const elsewhere: number[] = [];
+        for (const id of ids) if (!here.includes(id) && (await isLocked(control, lockQuery(id), signal))) elsewhere.push(id);
+        // Where ids are not unique in the cluster, a KILL without TIDB does nothing, and so cannot hit a stranger.
+        return [...here.map((id) => `KILL TIDB ${id}`), ...elsewhere.map((id) => `KILL ${id}`)];
+      }, signal);
+      if (kills.length === 0) return;
+      // It may have ended by now.
+      for (const kill of kills) await this.run((control) => control.execute(kill, signal), signal).catch(ignoreServerRefusal);
       const waitedMs = this.#world.clock.monotonicMs() - startedMs;
       if (waitedMs > takeOverWaitMaxMs) throw sessionsTooLong(waitedMs);
       await this.#world.clock.sleep(sessionCheckMs, signal);
@@ -65,6 +72,15 @@ async function ownSessions(control: Connection, ids: readonly number[], signal: 
   // MySQL 9 refuses to read the table of that name while any session's statement has an emoji.
   const { rows } = await control.query("SHOW PROCESSLIST", signal);
   return ids.filter((wanted) => rows.some(([id, user]) => Number(id) === wanted && id !== self && user === account));
+}
+
+/** All in one round trip, so that a worker which freezes here keeps no lock. */
+async function isLocked(control: Connection, lockQuery: string, signal: AbortSignal): Promise<boolean> {
+  const probe = ["BEGIN PESSIMISTIC", `${lockQuery} NOWAIT`, "ROLLBACK"].map((sql) => control.query(sql, signal));
+  const failure = (await Promise.allSettled(probe)).find((result) => result.status === "rejected");
+  if (failure === undefined) return false;
+  if (failure.reason instanceof MysqlServerError && failure.reason.errno === lockNotFree) return true;
+  throw failure.reason;
 }
 
 export function sessionsTooLong(waitedMs: number, cause?: unknown): unknown {

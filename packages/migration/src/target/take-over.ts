@@ -21,6 +21,8 @@ export interface Claim {
   /** This worker's current epoch; 0 if it has none. */
   readonly epoch: number;
   readonly ownSessions: () => ReadonlySet<number>;
+  /** See `Control.endSessions`. */
+  readonly lockQuery: (session: number) => string;
   readonly mayRetry: (error: unknown) => boolean;
 }
 
@@ -62,7 +64,7 @@ export async function takeOverSource(world: World, control: Control, claim: Clai
 async function raiseEpoch(
   world: World,
   connection: Connection,
-  { fence, connections, sourceId, worker, role, epoch }: Claim,
+  { fence, connections, sourceId, worker, role, epoch, lockQuery }: Claim,
   epochBefore: number | null,
   signal: AbortSignal,
 ): Promise<number> {
@@ -71,8 +73,9 @@ async function raiseEpoch(
   await connection.execute("SET SESSION innodb_lock_wait_timeout = 3", signal).catch(ignoreServerRefusal);
   // Registered like a writer: a worker that freezes here holds the fence row, and the next owner must be able to kill it.
   await connection.execute(`REPLACE INTO ${connections} (id, connection_id, epoch) VALUES (${id}, CONNECTION_ID(), ${epoch})`, signal);
-  await connection.execute("BEGIN", signal);
+  await connection.execute(connection.isTiDB ? "BEGIN PESSIMISTIC" : "BEGIN", signal);
   try {
+    if (connection.isTiDB) await connection.query(lockQuery(connection.id), signal);
     await connection.execute(`INSERT IGNORE INTO ${fence} (id, epoch, worker) VALUES (${id}, 0, ${textLiteral(worker)})`, signal);
     const { rows } = await connection.query(`SELECT epoch, worker FROM ${fence} WHERE id = ${id} FOR UPDATE`, signal);
     const current = Number(rows[0]?.[0] ?? 0);
@@ -92,12 +95,16 @@ async function raiseEpoch(
 }
 
 /** Kills the connections of all earlier epochs and waits until they are gone. */
-async function endFormerSessions(control: Control, { connections, sourceId, ownSessions }: Claim, signal: AbortSignal): Promise<void> {
+async function endFormerSessions(
+  control: Control,
+  { connections, sourceId, ownSessions, lockQuery }: Claim,
+  signal: AbortSignal,
+): Promise<void> {
   const { rows } = await control.run(
     (connection) => connection.query(`SELECT connection_id FROM ${connections} WHERE id = ${textLiteral(sourceId)}`, signal),
     signal,
   );
   const own = ownSessions();
   const ids = rows.map((row) => Number(row[0])).filter((id) => Number.isSafeInteger(id) && !own.has(id));
-  await control.endSessions(ids, signal);
+  await control.endSessions(ids, lockQuery, signal);
 }

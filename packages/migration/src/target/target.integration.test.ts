@@ -57,6 +57,21 @@ describe.each([
     expect(await server.sql("SHOW TABLES FROM d")).toHaveLength(1);
   });
 
+  test.each(["target:ddl-connect", "target:ddl"])("nor does it run a DDL if it froze at %s", async (frozenAt) => {
+    const [held, goOn] = [Promise.withResolvers<void>(), Promise.withResolvers<void>()];
+    const at = async (point: string) => (point === frozenAt ? (held.resolve(), await goOn.promise) : undefined);
+    const own = { ...config, metaSchema: "late" };
+    await using old = await openTarget(nodeWorld({ faults: { at } }), own, { role: "sync", worker: "w1", signal: never });
+    await old.takeOver();
+    const frozen = old.ddl("CREATE TABLE late.stale (a INT)");
+    await held.promise;
+    await using fresh = await openTarget(world, own, { role: "sync", worker: "w2", signal: never });
+    await fresh.takeOver();
+    goOn.resolve();
+    await expect(frozen).rejects.toMatchObject({ code: 36101 });
+    expect(await server.sql("SHOW TABLES FROM late LIKE 'stale'")).toEqual([]);
+  });
+
   test("a definition that waits for a lock does not hold up a transaction's last question", async () => {
     await using target = await openTarget(world, { ...config, metaSchema: "locked" }, { role: "copy", worker: "w1", signal: never });
     await target.takeOver();

@@ -125,11 +125,16 @@ export interface Target extends AsyncDisposable {
   ensure(statements: readonly string[], signal?: AbortSignal): Promise<void>;
 }
 
+const schemaQuery = (schema: string) => `SELECT 1 FROM information_schema.SCHEMATA WHERE SCHEMA_NAME = ${textLiteral(schema)}`;
+
 export async function openTarget(world: World, config: TargetConfig, options: TargetOptions): Promise<Target> {
   const control = await openControl(world, config, options.signal);
   const target = new FencedTarget(world, config, options, control);
   try {
-    await target.ensure([createMetaSchema(config.metaSchema), ...createFenceTables(config.metaSchema, config.task)], options.signal);
+    // In MySQL even CREATE DATABASE IF NOT EXISTS can wait for the transaction of a worker that has frozen.
+    const isNew = (await target.query(schemaQuery(config.metaSchema), options.signal)).rows.length === 0;
+    if (isNew) await target.ensure([createMetaSchema(config.metaSchema)], options.signal);
+    await target.ensure(createFenceTables(config.metaSchema, config.task), options.signal);
     if (target.isTiDB) target.collations = new Set((await target.query("SHOW COLLATION", options.signal)).rows.map(([name]) => name ?? ""));
   } catch (error) {
     await target[Symbol.asyncDispose]();
@@ -147,10 +152,7 @@ export async function removeMeta(
 ): Promise<void> {
   try {
     await using connection = await openConnection(world, endpoint, { mode: "bytes", ...(signal === undefined ? {} : { signal }) });
-    const schemas = await connection.query(
-      `SELECT 1 FROM information_schema.SCHEMATA WHERE SCHEMA_NAME = ${textLiteral(task.metaSchema)}`,
-      signal,
-    );
+    const schemas = await connection.query(schemaQuery(task.metaSchema), signal);
     if (schemas.rows.length === 0) return;
     for (const suffix of metaTableSuffixes) {
       await connection.execute(`DROP TABLE IF EXISTS ${metaTable(task.metaSchema, task.name, suffix)}`, signal);
@@ -202,6 +204,8 @@ class FencedTarget implements Target {
   readonly #closed = new AbortController();
   readonly #fence: string;
   readonly #epochQuery: string;
+  readonly #lockQuery = (session: number) =>
+    `SELECT epoch FROM ${this.metaTable("fence_connection")} WHERE id = ${textLiteral(this.sourceId)} AND connection_id = ${session} FOR UPDATE`;
   #epoch = 0;
   #marks: CommitMarks;
   #addressCheck: MarkCheck | null = null;
@@ -226,7 +230,7 @@ class FencedTarget implements Target {
     this.#fence = this.metaTable("fence");
     this.#marks = this.#newMarks();
     const where = `SELECT epoch, worker FROM ${this.#fence} WHERE id = ${textLiteral(config.sourceId)}`;
-    // TiDB takes no shared row locks: there the ended connections are the fence, and the check at COMMIT narrows what is left.
+    // TiDB takes no shared row locks: there each transaction locks the row of its own connection, which a take-over deletes.
     this.#epochQuery = control.isTiDB ? where : `${where} LOCK IN SHARE MODE`;
   }
 
@@ -254,6 +258,7 @@ class FencedTarget implements Target {
           role: this.#options.role,
           epoch: this.#epoch,
           ownSessions: () => new Set([...this.#open].map(({ id }) => id)),
+          lockQuery: this.#lockQuery,
           mayRetry: (error) => this.#mayRetry(error),
         },
         signal,
@@ -360,17 +365,21 @@ class FencedTarget implements Target {
     let unanswered: number | null = null;
     const run = async (holder: Connection, mark: CommitMark, signal: AbortSignal): Promise<boolean> => {
       await this.#begin(holder, signal);
-      if (unanswered !== null) await this.#control.endSessions([unanswered], signal);
-      const isDone = (unanswered !== null && (await options.hasRun?.(signal))) || (await execute(signal));
+      if (unanswered !== null) await this.#control.endSessions([unanswered], this.#lockQuery, signal);
+      const isDone = (unanswered !== null && (await options.hasRun?.(signal))) || (await execute(holder, signal));
       // A target that has this mark has the statement too.
       await holder.execute(mark.statement, signal);
       await holder.execute("COMMIT", signal);
       return isDone;
     };
-    const execute = async (signal: AbortSignal): Promise<boolean> => {
+    const execute = async (holder: Connection, signal: AbortSignal): Promise<boolean> => {
       unanswered = null;
+      await this.#world.faults.at("target:ddl-connect");
       const runner = await this.#connect("ddl", signal);
       try {
+        // A take-over that came before the runner was registered has not ended it. In TiDB it is found only by its lock, until the DDL commits.
+        if (this.isTiDB) await this.#begin(runner, signal);
+        else this.#checkEpoch(await holder.query(this.#epochQuery, signal));
         // Members, defaults and comments are text, so the server needs their charset.
         await runner.execute("SET NAMES utf8mb4", signal);
         if (this.flavor === "mysql")
@@ -380,7 +389,9 @@ class FencedTarget implements Target {
         const { assignments = [] } = options;
         if (assignments.length > 0) await runner.execute(`SET SESSION ${assignments.join(", ")}`, signal);
         try {
+          await this.#world.faults.at("target:ddl");
           await executeDdl(runner, sql, signal);
+          if (this.isTiDB) await runner.execute("COMMIT", signal);
           unanswered = runner.id;
           return true;
         } catch (error) {
@@ -450,7 +461,7 @@ class FencedTarget implements Target {
     const backoff = this.#newBackoff();
     for (let tries = 1; ; tries++) {
       try {
-        await this.#control.endSessions([lost.session], signal);
+        await this.#control.endSessions([lost.session], this.#lockQuery, signal);
         return await this.#control.run(wasApplied, signal);
       } catch (error) {
         signal.throwIfAborted();
@@ -507,12 +518,16 @@ class FencedTarget implements Target {
 
   /** Sends its statements before it first waits, so that the caller's can follow in the same round trip. */
   async #begin(connection: Connection, signal: AbortSignal): Promise<void> {
-    const [, epoch] = await Promise.all([
+    const [, registered, epoch] = await Promise.all([
       connection.execute("BEGIN", signal),
+      this.isTiDB ? connection.query(this.#lockQuery(connection.id), signal) : null,
       connection.query(this.#epochQuery, signal),
       this.#checkMarks(connection, signal),
     ]);
     this.#checkEpoch(epoch);
+    // The epoch may be that of a snapshot from before the take-over. The next connection sees the present one.
+    if (registered?.rows.length === 0)
+      throw new MysqlConnectionError("CLOSED", this.#config.endpoint, "a take-over has dismissed the connection");
   }
 
   async #checkMarks(connection: Connection, signal: AbortSignal, check = this.#marks.check()): Promise<void> {

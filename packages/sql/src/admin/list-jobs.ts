@@ -1,18 +1,21 @@
 import { readCatalog } from "../catalog/catalog-store.ts";
 import type { CatalogState } from "../catalog/entry.ts";
 import { readLeases } from "../catalog/leases.ts";
+import type { VirtualTable } from "../context/context.ts";
 import { ddlErrors } from "../ddl/errors.ts";
 import { jobsIn } from "../ddl/job.ts";
 import { type JobSummary, readHistory, summarize } from "../ddl/job-records.ts";
 import { blockersOf } from "../ddl/run/blockers.ts";
 import type { Engine } from "../engine/engine.ts";
 import { transact } from "../engine/transact.ts";
-import { type Fields, integer, text, time } from "../introspection/fields.ts";
+import { columnsOf, type Fields, integer, listing, text, time } from "../introspection/fields.ts";
 
 interface ListedJob extends JobSummary {
   readonly state: string;
   readonly detail: string;
 }
+
+const finishedListedMax = 10;
 
 export const jobFields: Fields<ListedJob> = {
   JOB_ID: integer((job) => job.id),
@@ -44,6 +47,19 @@ export function listJobs(engine: Engine, known: CatalogState, finishedMax: numbe
       listed.push({ ...job, state: finalState(job), detail: job.error?.message ?? "" });
     return listed;
   });
+}
+
+/** `information_schema.DDL_JOBS`: the same for the tables that the account may see, without their statements' text unless it has SUPER. */
+export function jobsTable(known: CatalogState): VirtualTable {
+  return {
+    columns: columnsOf(jobFields),
+    async *rows({ engine, access }) {
+      const jobs = (await listJobs(engine, known, finishedListedMax))
+        .filter(({ subject }) => access.canSee(subject.database, subject.table || undefined))
+        .map((job) => (access.has("SUPER") ? job : { ...job, sql: "", detail: "" }));
+      yield* listing(jobs, jobFields).batches;
+    },
+  };
 }
 
 function finalState({ error }: JobSummary): string {

@@ -40,7 +40,7 @@ export function virtualTable(database: string, name: string, engine: Engine): Vi
 }
 
 /** Defined by the layers above, which `context.virtualTable` includes. */
-const sessionTables = ["PROCESSLIST", "SCHEMA_PRIVILEGES", "TABLE_PRIVILEGES", "USER_PRIVILEGES"];
+const sessionTables = ["DDL_JOBS", "PROCESSLIST", "SCHEMA_PRIVILEGES", "TABLE_PRIVILEGES", "USER_PRIVILEGES"];
 
 export function listTables(database: string, context: SessionContext): Listed[] {
   if (!sameName(database, informationSchema.name)) return visibleTables(context, database);

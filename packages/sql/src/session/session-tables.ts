@@ -1,6 +1,7 @@
-/** The virtual tables that show sessions and accounts. */
+/** The virtual tables that show sessions, jobs and accounts. */
 import { decodeUtf8 } from "@skein/expression";
 import { accountKey } from "../accounts/account.ts";
+import { jobsTable } from "../admin/list-jobs.ts";
 import type { VirtualTable } from "../context/context.ts";
 import { emptyFields, integer, type Listing, listing, text, yesOrNo } from "../introspection/fields.ts";
 import type { SessionState } from "./session-state.ts";
@@ -16,10 +17,14 @@ const listings = new Map<string, (state: SessionState) => Listing>([
   ["mysql.default_roles", () => listing([], emptyFields("HOST USER DEFAULT_ROLE_HOST DEFAULT_ROLE_USER"))],
 ]);
 
-export const isSessionTable = (database: string, name: string): boolean => listings.has(`${database}.${name}`.toLowerCase());
+const isJobsTable = (database: string, name: string) => `${database}.${name}`.toLowerCase() === "information_schema.ddl_jobs";
+
+export const isSessionTable = (database: string, name: string): boolean =>
+  listings.has(`${database}.${name}`.toLowerCase()) || isJobsTable(database, name);
 
 /** Holds the rows of this moment, so a plan that reads it must not be cached. */
 export function sessionTable(state: SessionState, database: string, name: string): VirtualTable | undefined {
+  if (isJobsTable(database, name)) return jobsTable(state.service.catalog.state);
   const found = listings.get(`${database}.${name}`.toLowerCase())?.(state);
   return found && { columns: found.columns, rows: () => found.batches };
 }
