@@ -1,9 +1,18 @@
 /** Migration into Skein's own SQL server, which answers as TiDB. */
-import { type DatabaseServer, sql, startMariadb } from "@skein/servers";
+import { connect, createServer } from "node:net";
+import { type DatabaseServer, sql, startMariadb, startMysql } from "@skein/servers";
 import { openDatabase } from "@skein/sql/testing";
 import { afterAll, beforeAll, expect, test } from "vitest";
 import { checkTask } from "../../packages/migration/src/check/check-task.ts";
-import { check, doubtsOf, dumpAndLoad, prepare, warningsOf } from "../../packages/migration/src/sync/testing/history.ts";
+import { betweenFamilies, fromMariadb } from "../../packages/migration/src/sync/testing/dialect-histories.ts";
+import {
+  check,
+  doubtsOf,
+  dumpAndLoad,
+  prepare,
+  reportedDifferences,
+  warningsOf,
+} from "../../packages/migration/src/sync/testing/history.ts";
 import { expectEqual, world } from "../../packages/migration/src/sync/testing/running-unit.ts";
 
 const servers = new AsyncDisposableStack();
@@ -90,4 +99,56 @@ test.each([
       RENAME TABLE t TO _t_del, _t_gho TO t`,
   });
   expect(await doubtsOf(config)).toMatchObject(warnings);
+});
+
+const checked = `CREATE TABLE t (id INT PRIMARY KEY, n INT DEFAULT 3, j JSON, s VARCHAR(9), c INT CHECK (c > 0), KEY n (n));
+  INSERT t VALUES (1, 1, '{}', '1', 1)`;
+const mariadbAlters = [
+  "MODIFY j LONGTEXT; UPDATE t SET j = 'x'",
+  "MODIFY c BIGINT; UPDATE t SET c = -1",
+  "ADD v INT CHECK (v > 0), ADD CHECK (v < 9); ALTER TABLE t MODIFY v BIGINT; UPDATE t SET v = -1",
+  "ALTER n DROP DEFAULT",
+  "ADD INDEX IF NOT EXISTS (n)",
+  "DROP IF EXISTS n, ADD IF NOT EXISTS n INT DEFAULT 9",
+  "ADD x INT DEFAULT 1, ALTER x SET DEFAULT 2",
+];
+
+test.each(mariadbAlters)("what MariaDB does for %s is spelled out", async (change) =>
+  expect(await reportedDifferences(source, target, { copied: checked, logged: `ALTER TABLE t ${change}` })).toEqual([]),
+);
+
+test.each(mariadbAlters.slice(-2))("so it is for TiDB, which gets the clauses of %s one by one", async (change) => {
+  const disguise = createServer((client) => {
+    const server = connect(target.port, target.host);
+    for (const socket of [client, server]) socket.on("error", () => {}).on("close", () => [client, server].map((end) => end.destroy()));
+    client.pipe(server);
+    server.on("data", (data: Buffer) => client.write(data.toString("latin1").replace("Skein SQL", "Other SQL"), "latin1"));
+  });
+  await new Promise<void>((resolve) => disguise.listen(0, "127.0.0.1", resolve));
+  try {
+    const tidb = { ...target, port: (disguise.address() as { port: number }).port };
+    expect(await reportedDifferences(source, tidb, { copied: checked, logged: `ALTER TABLE t ${change}` })).toEqual([]);
+  } finally {
+    disguise.close();
+  }
+});
+
+test.each(
+  Object.entries({ ...betweenFamilies, ...fromMariadb }).filter(([name]) =>
+    /depend on each other|generated name|period columns/.test(name),
+  ),
+)("%s", (_name, history) => check(source, target, history));
+
+test("the precheck names an engine that has no effect, and trusts foreign keys", async () => {
+  const logged = `CREATE TABLE m (id INT PRIMARY KEY) ENGINE=MyISAM; ${family("1", "latin1_swedish_ci")}`;
+  const { text } = await checkTask(world, [{ ...(await prepare(source, target, { copied: "DO 0", logged })), mode: "all", name: "fresh" }]);
+  expect(text).toMatch(/26146.*MyISAM has no effect/);
+  expect(text).not.toContain("may be ignored");
+});
+
+test("JSON that arrives as text is announced also for a new table, and compared by value", async () => {
+  await using mysql = await startMysql(world);
+  const logged = "CREATE TABLE t (id INT PRIMARY KEY, j JSON); INSERT t VALUES (1, JSON_OBJECT('p', 1.50)); ALTER TABLE t ADD n INT";
+  const config = await prepare(mysql, target, { copied: "CREATE TABLE first (id INT PRIMARY KEY)", logged });
+  expect((await warningsOf(config)).map(({ code }) => code)).toEqual([26105]);
 });

@@ -6,8 +6,9 @@ import { whereOf } from "../copy/core/extra-args.ts";
 import { logsCascades } from "../copy/source.ts";
 import { dmErrors } from "../errors.ts";
 import { routedTables, selectionOf } from "../filter/core/table-selection.ts";
-import { commentVersion, hasJsonTable, nameFolding, readServerDefaults } from "../sync/server-defaults.ts";
+import { commentVersion, losesJsonTypes, nameFolding, readServerDefaults } from "../sync/server-defaults.ts";
 import { crossShardCascades } from "../target/core/definition-differences.ts";
+import { isSkeinServer } from "../target/skein-server.ts";
 import { createFilterRisks } from "./core/filter-risks.ts";
 import { foreignCheckpoints } from "./core/foreign-checkpoints.ts";
 import { unloggedRisks, versionRisks } from "./core/generated-risks.ts";
@@ -27,7 +28,7 @@ import { cascadeRisks, jsonRisks, partitionRisks, valueRisks } from "./core/valu
 import { outsideUnionRisks } from "./outside-unions.ts";
 import { type RoutedSchema, readRoutedSchemas, schemaRisks } from "./schema-defaults.ts";
 import { serverRisks } from "./server-risks.ts";
-import { overruledEntries, readTables, type Source, unmatchedEntries, variable } from "./source-facts.ts";
+import { overruledEntries, readTables, type Source, unmatchedEntries } from "./source-facts.ts";
 import { switchedCheckRisks } from "./source-programs.ts";
 import { strayTableRisks } from "./stray-tables.ts";
 import { begunTables, earlierCopyRisks, leftoverRisks, outsideChildRisks, writtenTableRisks } from "./target-contents.ts";
@@ -62,7 +63,7 @@ export async function structureProblems(
   const created: TableDefinition[] = [];
   const dialect = target.isTiDB ? "tidb" : target.flavor;
   const version = commentVersion(target.serverVersion);
-  const isSkein = target.isTiDB && (await variable(target, "version_comment", signal)).startsWith("Skein");
+  const isSkein = await isSkeinServer(target, signal);
   const charsets = new Set((await target.query("SHOW CHARACTER SET", signal)).rows.map(([name]) => name ?? ""));
   for (const source of sources) {
     const { subtask, connection, tables } = source;
@@ -81,8 +82,6 @@ export async function structureProblems(
       signal,
     );
     const begun = continues ? await begunTables(source, target, signal) : null;
-    const servers = [connection, target];
-    const losesJsonTypes = servers.every(({ flavor }) => flavor === "mysql") && !servers.every(hasJsonTable);
     const hasCascades = await logsCascades(connection, signal);
     const hasOwnCascades = hasCascades || (await logsCascades(target, signal));
     const cascadesDiffer = replicates && !hasCascades && hasOwnCascades;
@@ -117,7 +116,7 @@ export async function structureProblems(
         ...(await unknownZoneRisks(target, there ?? own.definition, signal)),
         ...versionRisks(own.definition, there, connection, target),
         ...(replicates ? unloggedRisks(own.definition, there, connection) : []),
-        ...(losesJsonTypes ? jsonRisks(own.definition, there) : []),
+        ...(losesJsonTypes(connection, target) ? jsonRisks(own.definition, there) : []),
         ...(replicates && !hasCascades ? cascadeRisks(own.definition, isMigrated) : []),
         ...(hasOwnCascades ? keyOrderRisks(own.definition, cascadesDiffer) : []),
         ...(cascadesDiffer ? memberCascadeRisks(own.definition) : []),
@@ -130,7 +129,12 @@ export async function structureProblems(
       if (there !== null && isFresh && !isBegun) problems.push(...indexProblems(own.definition, there, dialect));
       const columns = extracted.map(({ column }) => column);
       problems.push(
-        ...tableProblems(own.definition, charsets, target.isTiDB, isFresh && !subtask.mode.startsWith("load") ? "fail" : "warn"),
+        ...tableProblems(
+          own.definition,
+          charsets,
+          target.isTiDB && !isSkein,
+          isFresh && !subtask.mode.startsWith("load") ? "fail" : "warn",
+        ),
         ...risks.map(warning),
         ...targetProblems(own.definition, there, { schema, table }, columns),
       );

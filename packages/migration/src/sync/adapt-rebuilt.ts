@@ -1,7 +1,7 @@
 /** Rewrites a routed statement so that it does in the target what it did in the source. */
 import type { DdlDialect, DdlStatement, TableDefinition } from "@skein/mysql";
 import { alterForMariadb, withFreeKeyNames } from "./core/alter-for-mariadb.ts";
-import { alterForMysql } from "./core/alter-for-mysql.ts";
+import { alterForMysql, alterForTidb } from "./core/alter-for-mysql.ts";
 import { asAlter, explicitAlter } from "./core/explicit-alter.ts";
 import { withQuotedMembers } from "./core/unportable-defaults.ts";
 import type { DdlHandlerOptions } from "./ddl-options.ts";
@@ -37,7 +37,8 @@ async function spelledOut(
   const explicit = dialect === "mariadb" ? withFreeKeyNames(spelled, target) : spelled;
   if (flavor === dialect && sourceVersion === commentVersion(options.target.serverVersion)) return explicit;
   const quoted = withQuotedMembers(explicit, table.after);
-  if (flavor === dialect || dialect === "tidb") return quoted;
+  if (dialect === "tidb") return flavor === "mariadb" ? alterForTidb(quoted, table) : quoted;
+  if (flavor === dialect) return quoted;
   return (dialect === "mysql" ? alterForMysql : alterForMariadb)(quoted, table);
 }
 

@@ -20,7 +20,7 @@ import {
 import type { FilterRisks } from "../check/core/filter-risks.ts";
 import { versionRisks } from "../check/core/generated-risks.ts";
 import { keyOrderRisks, memberCascadeRisks, missedCascadeRisks, staleDeleteRisks } from "../check/core/missed-cascades.ts";
-import { cascadeRisks, memberRisks, partitionRisks, valueRisks } from "../check/core/value-risks.ts";
+import { cascadeRisks, jsonRisks, memberRisks, partitionRisks, valueRisks } from "../check/core/value-risks.ts";
 import { readRoutedSchemas, schemaRisks } from "../check/schema-defaults.ts";
 import { writtenTableRisks } from "../check/target-contents.ts";
 import { unknownZoneRisks } from "../check/unknown-zones.ts";
@@ -39,7 +39,7 @@ import { misreadColumns } from "./core/misread-columns.ts";
 import { keyOf } from "./core/table-key.ts";
 import type { PlaceName } from "./core/written-statement.ts";
 import type { RowWarnings } from "./row-warnings.ts";
-import type { NameFolding } from "./server-defaults.ts";
+import { losesJsonTypes, type NameFolding } from "./server-defaults.ts";
 import type { Tables } from "./tables.ts";
 import { warnOfUnloggedTables } from "./unlogged-tables.ts";
 import { watchTarget } from "./watch-target.ts";
@@ -339,6 +339,7 @@ async function warningsOf(
     ...(own.flavor === "mysql" || (target.flavor === "mysql" && !target.isTiDB) ? partitionRisks(own.definition, there) : []),
     ...(await unknownZoneRisks(target, there, signal)),
     ...versionRisks(own.definition, there, { flavor: own.flavor, serverVersion }, target),
+    ...(losesJsonTypes({ flavor: own.flavor, serverVersion, isTiDB: false }, target) ? jsonRisks(own.definition, there) : []),
     ...memberRisks(own.definition, there),
     ...(hasCascades || cascadesDiffer ? keyOrderRisks(own.definition, cascadesDiffer) : []),
     ...(cascadesDiffer ? memberCascadeRisks(own.definition) : []),

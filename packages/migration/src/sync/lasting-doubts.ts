@@ -62,7 +62,7 @@ export async function warnOfLastingDoubts(
 
 function serversOf({ target, flavor, sourceVersion }: DdlHandlerOptions) {
   const isOtherVersion = sourceVersion !== commentVersion(target.serverVersion);
-  return { source: flavor, sourceVersion, isOtherFamily: flavor !== target.flavor, isOtherVersion };
+  return { source: flavor, sourceVersion, isOtherFamily: target.isTiDB || flavor !== target.flavor, isOtherVersion };
 }
 
 /** Most values come out the same, so the comparison that follows the statement may withdraw it. */

@@ -7,6 +7,7 @@
 
 import { isCodedError } from "@skein/base";
 import {
+  type AlterTable,
   type DdlDialect,
   type DdlStatement,
   mapTables,
@@ -61,6 +62,8 @@ export interface RebuiltDdlOptions extends DdlHandlerOptions {
   readonly defaults: (signal: AbortSignal) => Promise<SessionDefaults>;
 }
 
+const effectiveAlter = (alter: AlterTable, before: TableDefinition) => withFinalDefaults(withoutSkippedChanges(alter, before), before);
+
 export class RebuiltDdl {
   readonly #options: RebuiltDdlOptions;
   readonly #dialect: DdlDialect;
@@ -76,7 +79,7 @@ export class RebuiltDdl {
       if (statement.kind === "other") continue;
       const whole = withStoredNames(statement, event.schema, this.#options);
       checkSwap(this.#options, whole, event);
-      for (const single of this.#split(whole, event)) outcomes.push(await this.#single(single, event, signal));
+      for (const single of await this.#split(whole, event, signal)) outcomes.push(await this.#single(single, event, signal));
     }
     return merge(outcomes);
   }
@@ -129,13 +132,26 @@ export class RebuiltDdl {
   }
 
   /** The clauses of an ALTER can depend on each other, so it stays whole unless TiDB or a filter needs its parts. */
-  #split(statement: DdlStatement, event: QueryEvent): readonly DdlStatement[] {
+  async #split(written: DdlStatement, event: QueryEvent, signal: AbortSignal): Promise<readonly DdlStatement[]> {
+    const needsParts = this.#dialect === "tidb" && this.#options.target.isSkein !== true;
+    const statement = needsParts ? await this.#settled(written, event, signal) : written;
     const parts = splitStatement(statement);
     if (parts.length > 1) for (const part of parts) this.#refuseByFilter(part, event);
-    if (statement.kind !== "alterTable" || this.#dialect === "tidb") return parts;
+    if (statement.kind !== "alterTable" || needsParts) return parts;
     const isWhole = this.#options.eventFilter.isEmpty || [statement, ...parts].every((one) => isLetPass(this.#options, one, event));
     const singles = isWhole ? withRenameApart(statement) : parts;
     return this.#options.flavor === "mysql" && this.#dialect === "mariadb" ? singles.flatMap(withNullDocuments) : singles;
+  }
+
+  /** MariaDB judges all clauses by the table as it was, which their parts would no longer see. */
+  async #settled(statement: DdlStatement, event: QueryEvent, signal: AbortSignal): Promise<DdlStatement> {
+    const { flavor, tables, online } = this.#options;
+    if (flavor !== "mariadb" || statement.kind !== "alterTable" || statement.changes.length < 2) return statement;
+    const { schema = event.schema, name } = statement.table;
+    const isFollowed =
+      tables.isWanted(schema, name) && !tables.isCopied(schema, name, event.end) && online?.isToolTable(schema, name) !== true;
+    const before = isFollowed && statementRenames(statement).length === 0 ? await tables.track(schema, name, signal) : null;
+    return before === null ? statement : effectiveAlter(statement, before);
   }
 
   /** A filter that stops the task must do so before any part has run, since the operator decides about the whole statement. */
@@ -173,7 +189,7 @@ export class RebuiltDdl {
             );
             // SQL patterns of filters are meant for the ALTER, not for the RENAME that stands for it.
             const alter = { ...copying, sql: ddl };
-            for (const single of this.#split(await keepingCounter(this.#options, real, signal), alter))
+            for (const single of await this.#split(await keepingCounter(this.#options, real, signal), alter, signal))
               outcomes.push(await this.#real(single, alter, signal));
           }
         }
@@ -246,8 +262,8 @@ export class RebuiltDdl {
       const known = withKnownKeyNames(statement, before);
       if (known !== statement) return await this.#real(known, event, signal);
     }
-    if (statement.kind === "alterTable" && before !== undefined && this.#dialect === "mysql") {
-      const effective = withFinalDefaults(withoutSkippedChanges(statement, before), before);
+    if (statement.kind === "alterTable" && before !== undefined && this.#dialect !== "mariadb") {
+      const effective = effectiveAlter(statement, before);
       if (effective !== statement) return await this.#real(effective, event, signal, whole);
     }
     const [first] = names;

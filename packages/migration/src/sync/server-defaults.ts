@@ -131,3 +131,8 @@ export function hasLongTimestamps(server: Pick<Connection, "flavor" | "serverVer
 export function isLongTimestampVersion(flavor: Connection["flavor"], version: number): boolean {
   return flavor === "mariadb" && version >= 110_500;
 }
+
+/** Both have a JSON type, but documents pass between them as text. */
+export function losesJsonTypes(...servers: readonly Parameters<typeof hasJsonTable>[0][]): boolean {
+  return servers.every(({ flavor }) => flavor === "mysql") && !servers.every(hasJsonTable);
+}

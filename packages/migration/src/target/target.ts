@@ -28,6 +28,7 @@ import { type CommitMark, CommitMarks, type MarkCheck } from "./core/commit-mark
 import { createFenceTables, createMetaSchema, metaTable, metaTableSuffixes, nameLiteral, textLiteral, textOf } from "./core/meta-tables.ts";
 import { strictMode } from "./core/strictness.ts";
 import { executeDdl } from "./execute-ddl.ts";
+import { isSkeinServer } from "./skein-server.ts";
 import { takeOverSource } from "./take-over.ts";
 import { isMissingTable, StatementFailure, UnknownOutcome } from "./target-errors.ts";
 
@@ -88,6 +89,8 @@ export interface Target extends AsyncDisposable {
   readonly serverVersion: string;
   readonly flavor: "mysql" | "mariadb";
   readonly isTiDB: boolean;
+  /** Skein's own SQL server, which answers as TiDB. */
+  readonly isSkein?: boolean;
   /** Listed only for servers that answer as TiDB, since Skein's own has more than TiDB does. */
   readonly collations?: ReadonlySet<string> | undefined;
   readonly task: string;
@@ -136,6 +139,7 @@ export async function openTarget(world: World, config: TargetConfig, options: Ta
     if (isNew) await target.ensure([createMetaSchema(config.metaSchema)], options.signal);
     await target.ensure(createFenceTables(config.metaSchema, config.task), options.signal);
     if (target.isTiDB) target.collations = new Set((await target.query("SHOW COLLATION", options.signal)).rows.map(([name]) => name ?? ""));
+    target.isSkein = await isSkeinServer(target, options.signal);
   } catch (error) {
     await target[Symbol.asyncDispose]();
     throw error;
@@ -192,6 +196,7 @@ class FencedTarget implements Target {
   readonly task: string;
   readonly sourceId: string;
   readonly metaSchema: string;
+  isSkein = false;
   collations: ReadonlySet<string> | undefined;
   readonly #world: World;
   readonly #config: TargetConfig;

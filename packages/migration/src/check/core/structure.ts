@@ -35,7 +35,7 @@ function isRowKey(table: TableDefinition, index: IndexDefinition): boolean {
 export function tableProblems(
   table: TableDefinition,
   charsets: ReadonlySet<string>,
-  isTiDB = false,
+  mayIgnoreForeignKeys = false,
   severity: CheckProblem["severity"] = "warn",
 ): CheckProblem[] {
   const problems: CheckProblem[] = [];
@@ -51,7 +51,7 @@ export function tableProblems(
   if (!hasRowKey(table)) {
     problems.push({ severity: "warn", short_error: `table ${quoted(table)} primary/unique key does not exist` });
   }
-  for (const key of isTiDB ? table.foreignKeys : []) {
+  for (const key of mayIgnoreForeignKeys ? table.foreignKeys : []) {
     problems.push({
       severity: "warn",
       short_error: `table ${quoted(table)} Foreign Key ${key.name} is parsed but may be ignored by the target`,

@@ -29,8 +29,8 @@ export interface ColumnForm {
   readonly charset: string | null;
 }
 
-/** The target's type comes last. */
-export function columnForm(types: readonly ColumnType[]): ColumnForm {
+/** The target's type comes last. Without `hasJsonTypes`, documents reach it as text, so that 1.50 arrives as 1.5. */
+export function columnForm(types: readonly ColumnType[], hasJsonTypes = true): ColumnForm {
   const are = (...families: string[]) => types.every(({ name }) => families.includes(typeFacts[name].family));
   const share = (fact: (type: ColumnType) => unknown) => new Set(types.map(fact)).size === 1;
   const isSameType = share(({ name, decimals = 0 }) => `${name} ${decimals}`);
@@ -42,7 +42,7 @@ export function columnForm(types: readonly ColumnType[]): ColumnForm {
   // An empty member prints like the invalid value, or like the empty set.
   if (isSameType && types.every(({ members }) => members?.includes("")) && share(({ members }) => JSON.stringify(members)))
     return { ...exactNumber, select: (sql) => `CAST(${sql} AS UNSIGNED)`, fromLog: null, isOrdered: false };
-  if (are("json")) return printed;
+  if (are("json") && hasJsonTypes) return printed;
   if (types.some(({ name }) => name === "json")) return { ...printed, normalize: canonicalJson };
   if (types.every((type) => charsetOf(type) === "binary")) return are("bytes", "fixedBytes") ? bytes : opaque;
   if (types.some((type) => charsetOf(type) === "binary")) return opaque;

@@ -116,8 +116,10 @@ function planColumns(sourceFacts: readonly TableFacts[], targetFacts: TableFacts
   const all = [...sourceFacts, targetFacts];
   const definitionsOf = (name: string) => all.flatMap(({ definition }) => findColumn(definition.columns, name) ?? []);
   const where = (test: (column: ColumnDefinition) => boolean) => names.flatMap((name, at) => (definitionsOf(name).every(test) ? [at] : []));
-  const columns = names.map((name) => ({ name, ...columnForm(definitionsOf(name).map(({ type }) => type)) }));
-  const typedJson = all.every(({ hasJsonTypes }) => hasJsonTypes) ? where(({ type }) => type.name === "json") : [];
+  const hasJsonTypes = all.every((facts) => facts.hasJsonTypes);
+  const typesOf = (name: string) => definitionsOf(name).map(({ type }) => type);
+  const columns = names.map((name) => ({ name, ...columnForm(typesOf(name), hasJsonTypes) }));
+  const typedJson = hasJsonTypes ? where(({ type }) => type.name === "json") : [];
   const sources = sourceFacts.map((facts) => sideOf(facts, columns, typedJson));
   const target = sideOf(targetFacts, columns, typedJson);
   const sides = [...sources, target];

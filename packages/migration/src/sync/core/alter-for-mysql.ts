@@ -6,11 +6,11 @@ import {
   findColumn,
   mysqlCheckFitter,
   needsExpression,
-  quoteIdentifier,
   type TableDefinition,
   unhashedPart,
   withShortParts,
 } from "@skein/mysql";
+import { mentions } from "../../check/core/dependencies.ts";
 import { type AlteredTable, isSameCheck, withChecksApart } from "./explicit-alter.ts";
 import { columnHistory } from "./past-layout.ts";
 import { withRenamedDependents } from "./renamed-dependents.ts";
@@ -26,6 +26,15 @@ export function alterForMysql(statement: AlterTable, table: AlteredTable): Alter
   const withCondition = (change: Change): Change => (change.kind === "addCheck" ? { ...change, check: fitted(change.check) } : change);
   const all = [...changes.flatMap(withChecksApart).map(withCondition), ...refittedKeys(statement, table)];
   return withRenamedDependents({ ...statement, changes: all }, table.target);
+}
+
+/** TiDB has MySQL's checks and defaults, but no keys on hashes. */
+export function alterForTidb(statement: AlterTable, table: AlteredTable): AlterTable {
+  const changes = statement.changes.flatMap((change) => [
+    ...checkChanges(change, table),
+    withWholeColumn(withNullDefault(change, table.after), table.target),
+  ]);
+  return withRenamedDependents({ ...statement, changes }, table.target);
 }
 
 /** Whether a key needs a hash or a prefix, and which hash, depends on its columns. It is replaced when they change. */
@@ -89,7 +98,7 @@ function checkChanges(change: Change, { before, target }: AlteredTable): Change[
   const column = findColumn(before.columns, name);
   if (column?.check === undefined) return [];
   const wanted = column.check;
-  const unnamed = target.checks.filter((check) => /_chk_\d+$/.test(check.name) && check.expression.includes(quoteIdentifier(column.name)));
+  const unnamed = target.checks.filter((check) => /_chk_\d+$/.test(check.name) && mentions(check.expression, column.name));
   const check = unnamed.length === 1 ? unnamed[0] : unnamed.find(({ expression }) => isSameCheck(expression, wanted));
   return check === undefined ? [] : [{ kind: "dropCheck", name: check.name }];
 }

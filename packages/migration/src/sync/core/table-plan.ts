@@ -155,7 +155,7 @@ export function planTable(
     const there = byName.get(column.name.toLowerCase());
     if (there?.generated !== undefined || (there !== undefined && isRowEnd(there))) return;
     // A computed column of the source that the target stores plainly is data like any other; one that is nowhere is not.
-    if (there === undefined && column.generated !== undefined) return;
+    if (there === undefined && (column.generated !== undefined || isRowStart(column) || isRowEnd(column))) return;
     let planned = planColumn(column, there, index, quoteTable(source.schema, source.name));
     const { name } = planned;
     if (!hasLongTimestamps && column.type.name === "timestamp" && there?.type.name === "timestamp")

@@ -72,6 +72,11 @@ export const conversion = (from: string, value: string, to: string): History => 
 });
 
 export const fromMariadb: Record<string, History> = {
+  "a versioned table with period columns of its own": {
+    copied: `CREATE TABLE t (id INT PRIMARY KEY, v INT, s TIMESTAMP(6) AS ROW START INVISIBLE, e TIMESTAMP(6) AS ROW END INVISIBLE,
+      PERIOD FOR SYSTEM_TIME (s, e)) WITH SYSTEM VERSIONING; INSERT t VALUES (1, 1), (2, 2)`,
+    logged: "INSERT t VALUES (3, 3); UPDATE t SET v = 9 WHERE id = 1; DELETE FROM t WHERE id = 2",
+  },
   "a default with a function of MariaDB": { copied: "CREATE TABLE t (a CHAR(32) DEFAULT SYS_GUID())", logged: "DO 0", stopsWith: 44020 },
   "an ALTER changes the defaults of the columns that it adds": {
     copied: oneRow,

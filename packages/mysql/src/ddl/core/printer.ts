@@ -246,6 +246,7 @@ class Printer {
         return `COMMENT=${stringSql(value)}`;
       case "ENGINE": {
         const known = this.#dialect === "mariadb" ? !mariadbEngines.test(value) : mysqlEngines.test(value);
+        if (known && this.#dialect === "tidb" && !/^innodb$/i.test(value)) this.#note(`storage engine ${value} has no effect`, true);
         if (known) return `ENGINE=${/^\w+$/.test(value) ? value : quote(value)}`;
         this.#note(`storage engine ${value} becomes InnoDB`, true);
         return "ENGINE=InnoDB";
