@@ -1,13 +1,13 @@
 /** A target of two SQL servers, as behind a load balancer: each lists only its own sessions, and their schema changes outlive a client. */
 import { type Logger, nodeWorld, Secret, silentLogger, type World } from "@skein/base";
 import { planTopology } from "@skein/cli";
-import { openTarget } from "@skein/migration";
 import { openConnection } from "@skein/mysql";
 import { sql, startMariadb } from "@skein/servers";
 import { openDatabase } from "@skein/sql/testing";
 import { afterAll, beforeAll, expect, test } from "vitest";
 import { catchUp, prepare } from "../../packages/migration/src/sync/testing/history.ts";
 import { never, start, world } from "../../packages/migration/src/sync/testing/running-unit.ts";
+import { openTarget } from "../../packages/migration/src/target/target.ts";
 import { openRegionEngine } from "../../packages/sql/src/engine/regions/region-engine.ts";
 import { openCluster } from "../support/region-cluster.ts";
 
