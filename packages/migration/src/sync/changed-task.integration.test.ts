@@ -386,3 +386,17 @@ test("a structure that is taken from the source comes with a warning while an AL
   await mariadb.sql("INSERT d.t VALUES (1, 2, 3); ALTER TABLE d.t MODIFY y INT AFTER id");
   expect(await update()).toMatch(/^warning: .*use --from-target/);
 });
+
+test("a row stays in a full-text index although a short-lived one has borrowed its unique value", async () => {
+  const copied = `CREATE TABLE t (id INT AUTO_INCREMENT PRIMARY KEY, slug CHAR(9) UNIQUE, body TEXT, FULLTEXT (body));
+    INSERT t VALUES (1, 'home', 'apple')`;
+  const logged = `BEGIN; UPDATE t SET slug = 'old'; INSERT t VALUES (2, 'home', 'draft'); DELETE FROM t WHERE id = 2;
+    UPDATE t SET slug = 'home'; COMMIT`;
+  const usual = await prepare(mariadb, other, { copied, logged });
+  await catchUp({ ...usual, syncer: { ...usual.syncer, safeModeDurationMs: 0 } });
+  await other.sql("INSERT d.t VALUES (NULL, 'next', 'apple')");
+  expect(await other.sql("SELECT id FROM d.t WHERE MATCH (body) AGAINST ('apple' IN BOOLEAN MODE) ORDER BY id")).toEqual([
+    { id: "1" },
+    { id: "3" },
+  ]);
+});

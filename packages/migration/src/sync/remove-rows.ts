@@ -68,7 +68,8 @@ async function removeCopies(session: RowSession, list: RemovalList): Promise<voi
   const { plan } = list;
   if (list.rows.length < listRowsMin) return await session.execute(deleteEach(list));
   if (!plan.hasIndex) {
-    const remove = session.hasDeleteReturning && plan.scansInOrder && hasKeyLikeColumn(list) ? removeAndVerify : removeFirstMatches;
+    const canVerify = session.hasDeleteReturning && plan.scansInOrder && plan.hasSavepoints;
+    const remove = canVerify && hasKeyLikeColumn(list) ? removeAndVerify : removeFirstMatches;
     if (await remove(session, list, roughCondition(list))) return;
   }
   const condition = listCondition(list);
