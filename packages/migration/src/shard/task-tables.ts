@@ -4,7 +4,8 @@ import { metastoreErrors } from "@skein/metastore";
 import type { SubtaskConfig } from "../config/subtask-config.ts";
 import { listTables, openSource } from "../copy/source.ts";
 import { dmErrors } from "../errors.ts";
-import { routedTables } from "../filter/core/table-selection.ts";
+import { routedTables, selectionOf } from "../filter/core/table-selection.ts";
+import type { TableRef } from "./core/group.ts";
 import { addressOf, type RoutedShard, type TaskSubtasks } from "./key-collisions.ts";
 
 export interface TaskTable extends RoutedShard {
@@ -31,4 +32,12 @@ export async function readTaskTables(
     tables.push(shards.map((shard) => ({ ...shard, source: subtask.sourceId, isOwnSource: subtask === config })));
   }
   return tables.flat();
+}
+
+/** Of the tables that were taken out of the task, those that a route has merged into another. Their rows are still there. */
+export function formerShards(config: SubtaskConfig, removed: readonly TableRef[]): TaskTable[] {
+  const { router } = selectionOf(config);
+  return removed
+    .map(({ schema, table }) => ({ schema, table, route: router.route(schema, table), source: config.sourceId, isOwnSource: true }))
+    .filter(({ schema, table, route }) => route.schema !== schema || route.table !== table);
 }

@@ -400,3 +400,18 @@ test("a row stays in a full-text index although a short-lived one has borrowed i
     { id: "3" },
   ]);
 });
+
+test("a shard that was taken out of the task keeps its rows when another is truncated", async () => {
+  const usual = await prepare(mariadb, other, {
+    prepared: "CREATE TABLE t (id INT PRIMARY KEY)",
+    copied: "DO 0",
+    logged: "CREATE TABLE t1 (id INT PRIMARY KEY); CREATE TABLE t2 LIKE t1; INSERT t1 VALUES (1); INSERT t2 VALUES (2)",
+  });
+  const extracts = { extractTable: null, extractSchema: null, extractSource: null };
+  const config = { ...usual, routes: [{ schemaPattern: "d", tablePattern: "t?", targetSchema: "d", targetTable: "t", ...extracts }] };
+  await catchUp(config);
+  await mariadb.sql("TRUNCATE d.t1");
+  const blockAllowList = { ...config.blockAllowList, ignoreTables: [{ schema: "d", table: "t2" }] };
+  await expect(catchUp({ ...config, blockAllowList })).rejects.toMatchObject({ code: 36140 });
+  expect(await other.sql("SELECT id FROM d.t")).toHaveLength(2);
+});

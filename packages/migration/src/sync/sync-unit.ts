@@ -28,7 +28,7 @@ import type { Relay } from "../relay/relay.ts";
 import { openRelayedStream } from "../relay/relayed-stream.ts";
 import type { TaskSubtasks } from "../shard/key-collisions.ts";
 import { openSourceShards, type SourceShards } from "../shard/source-shards.ts";
-import { readTaskTables } from "../shard/task-tables.ts";
+import { formerShards, readTaskTables } from "../shard/task-tables.ts";
 import { createCheckpointStore } from "../target/checkpoint-store.ts";
 import { openTarget, type Target } from "../target/target.ts";
 import type { Unit, UnitStatus } from "../unit.ts";
@@ -416,6 +416,8 @@ class Syncer implements SyncUnit {
     this.#shards = shards;
     this.#progress.begin(master, target, applier);
     const shadowRows = new ShadowRows();
+    const ofTask = selectionOf(config).filter;
+    const removed = [...stored.tables, ...(copy?.tables ?? [])].filter(({ schema, table }) => !ofTask.tableAllowed(schema, table));
     const statements = new Statements({
       ddl: {
         pending,
@@ -441,7 +443,10 @@ class Syncer implements SyncUnit {
         shadowRows,
         operators,
         shards,
-        taskTables: (asking) => readTaskTables(world, config, this.#options.subtasks, asking),
+        taskTables: async (asking) => [
+          ...(await readTaskTables(world, config, this.#options.subtasks, asking)),
+          ...formerShards(config, removed),
+        ],
         spellOut: config.collationCompatible === "strict" || differInDefaults(defaults, targetDefaults),
         sourceVersion: defaults.version,
         lowerCaseTableNames: defaults.lowerCaseTableNames,
@@ -487,8 +492,6 @@ class Syncer implements SyncUnit {
       },
     });
     if (this.#isStopAsked) this.#reader.stop();
-    const ofTask = selectionOf(config).filter;
-    const removed = [...stored.tables, ...(copy?.tables ?? [])].filter(({ schema, table }) => !ofTask.tableAllowed(schema, table));
     const clearing = isAnew ? [store.clearStatement(), ...(shards === null ? [] : [shards.holdsStatement()])] : [];
     await applier.flush([...clearing, ...structures.outdateStatements(removed, start)]);
     this.#options.onStarted?.(formatPosition(start));
