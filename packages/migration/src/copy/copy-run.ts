@@ -91,6 +91,8 @@ export interface TableSnapshot {
   readonly source: SourceDefinition;
   /** The table does not need it: if it is lost, the chunks stay and the rest is read later. */
   readonly isOptional: boolean;
+  /** Its lock keeps DDL away. After somebody's FLUSH TABLES, any other connection that opens the table waits for that lock. */
+  readonly isLocked: boolean;
 }
 
 /** How a table is cut into chunks and written. */

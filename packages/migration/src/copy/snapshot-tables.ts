@@ -138,12 +138,12 @@ export async function openSnapshots(
     if (opened === null) return;
     for (const connection of opened.connections) await sourceWork(() => admit(connection, signal), signal);
     // A structure is that of the snapshot when it was the same before and after.
-    const after = await readDefinitions(tables, control, signal);
+    const after = await readDefinitions(tables, isLocked ? (opened.connections[0] as Connection) : control, signal);
     if (tables.some((table) => !after.get(table) || after.get(table)?.text !== before.get(table)?.text)) continue;
     const shared = new SharedSnapshot(opened);
     const changes = new SnapshotChanges(run, opened.position, moves);
     for (const table of tables) {
-      table.snapshot = { shared, changes, source: after.get(table) as SourceDefinition, isOptional: optional.has(table) };
+      table.snapshot = { shared, changes, source: after.get(table) as SourceDefinition, isOptional: optional.has(table), isLocked };
       move(table, { kind: "release" });
     }
     wake();

@@ -10,9 +10,11 @@ import { storeWarning } from "../target/row-warning-store.ts";
 import { refusalIn } from "../target/target-errors.ts";
 import { type CopyRun, type CopyTable, isMerged, move, referenceKey, saveRow, sharing } from "./copy-run.ts";
 import { ignoresSnapshots } from "./core/row-rules.ts";
+import { isRead } from "./core/table-state.ts";
 import { mayDoubleRows, warnOfDoubledRows } from "./doubled-rows.ts";
 import { emptiedTables } from "./emptied-tables.ts";
 import { exactFloatDefaults } from "./float-defaults.ts";
+import { rebuildFullText } from "./full-text.ts";
 import { markOutdatedNeighbours, misfitKeyErrors } from "./outdated-neighbours.ts";
 import { listSchemas, nextNumberOf, readSchema, referenceSystems, type SourceDefinition } from "./source.ts";
 import { sourceWork } from "./source-link.ts";
@@ -34,6 +36,9 @@ export async function finishTable(run: CopyRun, table: CopyTable, high: Position
   const { isTargetOurs, definition } = table.row;
   const options = { isOurs: isTargetOurs, nextNumber: nextNumberOf(create) };
   if (definition !== null) await finishTargetTable(run.target, definition, table.route, options, signal);
+  const others = sharing(run, table);
+  if (table.place != null && others.every(({ state }) => isRead(state)))
+    await rebuildFullText(run.target, table.place, others.length > 0, signal);
   if (table.place != null && mayDoubleRows(table.place.definition) && table.row.hadRows !== true && !(await isMerged(run, table, signal)))
     await warnOfDoubledRows(run, table.route, async (count) => count <= table.rows, signal);
   await saveRow(run, table, { state: "finished", high });

@@ -131,7 +131,8 @@ export async function beginInSnapshot(
     definition,
     isTargetOurs,
   });
-  if (!isOptional && !(await holdUnchanged(table, snapshot, reader, link, signal))) return move(table, { kind: "break" });
+  if (!isOptional && !snapshot.isLocked && !(await holdUnchanged(table, snapshot, reader, link, signal)))
+    return move(table, { kind: "break" });
   const key = chunkKey(definition);
   if (key === null) return await copyWhole(run, table, place, reader, signal);
   table.reading = planReading(run, table, text, key, place);
@@ -164,7 +165,7 @@ export async function endTable(run: CopyRun, table: CopyTable, link: SourceLink,
     link,
     async (connection): Promise<{ high: Position; now: SourceDefinition | null }> => ({
       high: await endOfLog(connection, signal),
-      now: await readDefinition(connection, table.schema, table.table, signal),
+      now: snapshot?.isLocked === true ? snapshot.source : await readDefinition(connection, table.schema, table.table, signal),
     }),
     signal,
   );

@@ -1,4 +1,5 @@
 /** A task that is started again with other settings. */
+import { nodeWorld } from "@skein/base";
 import { currentPosition, openConnection } from "@skein/mysql";
 import { type DatabaseServer, startMariadb, startMysql } from "@skein/servers";
 import { afterAll, beforeAll, expect, test } from "vitest";
@@ -414,4 +415,44 @@ test("a shard that was taken out of the task keeps its rows when another is trun
   const blockAllowList = { ...config.blockAllowList, ignoreTables: [{ schema: "d", table: "t2" }] };
   await expect(catchUp({ ...config, blockAllowList })).rejects.toMatchObject({ code: 36140 });
   expect(await other.sql("SELECT id FROM d.t")).toHaveLength(2);
+});
+
+const searched =
+  "CREATE TABLE t (id INT PRIMARY KEY, body TEXT, FULLTEXT (body)); INSERT t VALUES (1, 'apple'), (2, 'apple'), (3, 'apple')";
+const found = async (word: string) => (await mysql.sql(`SELECT id FROM d.t WHERE MATCH (body) AGAINST ('${word}' IN BOOLEAN MODE)`)).length;
+
+test.each([false, true])("a full-text index of MySQL 9 follows every update of a batch, with safe mode %s", async (safeMode) => {
+  const usual = await prepare(mariadb, mysql, { copied: searched, logged: "UPDATE t SET body = 'cherry'" });
+  await catchUp({ ...usual, syncer: { ...usual.syncer, safeMode } });
+  expect([await found("apple"), await found("cherry")]).toEqual([0, 3]);
+});
+
+test("it also has all rows of a copy or a load that meets an existing one", async () => {
+  const prepared = "CREATE TABLE t (id INT PRIMARY KEY, body TEXT, FULLTEXT (body)); INSERT t VALUES (3, 'old')";
+  await prepare(mariadb, mysql, { prepared, copied: searched, logged: "DO 0" });
+  expect(await found("apple")).toBe(3);
+  await dumpAndLoad(mariadb, mysql, searched, prepared);
+  expect(await found("apple")).toBe(3);
+});
+
+test("a short-lived row raises its counter in a batch that also writes to Aria", async () => {
+  const copied = "CREATE TABLE log (v INT) ENGINE Aria; CREATE TABLE t (id INT AUTO_INCREMENT PRIMARY KEY)";
+  const usual = await prepare(mariadb, other, { copied, logged: "INSERT log VALUES (1); INSERT t VALUES (NULL); DELETE FROM t" });
+  await catchUp({ ...usual, syncer: { ...usual.syncer, safeModeDurationMs: 0 } });
+  await other.sql("INSERT d.t VALUES (NULL)");
+  expect(await other.sql("SELECT id, v FROM d.t, d.log")).toEqual([{ id: "2", v: "1" }]);
+});
+
+test("a copy of locked tables ends although FLUSH TABLES waits for its lock", async () => {
+  const copied = "CREATE TABLE t (v INT) ENGINE MyISAM; INSERT t VALUES (1)";
+  let flush: Promise<unknown> | undefined;
+  const isWaiting = async () => (await mysql8.sql("SHOW PROCESSLIST")).some((row) => row["State"] === "Waiting for table flush");
+  const at = async (point: string) => {
+    if (point !== "copy:snapshot" || flush !== undefined) return;
+    flush = mysql8.sql("FLUSH LOCAL TABLES");
+    await expect.poll(isWaiting, { timeout: 30_000 }).toBe(true);
+  };
+  await prepare(mysql8, other, { copied, logged: "DO 0" }, nodeWorld({ faults: { at } }));
+  await flush;
+  expect(await expectEqual(mysql8, other, "d")).toBe(1);
 });

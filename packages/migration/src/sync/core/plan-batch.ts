@@ -167,13 +167,17 @@ function mixesEngines(work: LaneWork): boolean {
   return new Set([...plansOf(work)].map(({ isTransactional }) => isTransactional)).size > 1;
 }
 
-function partOf({ items, serial, counted, passing }: LaneWork, isTransactional: boolean): LaneWork {
+/** The part without transactions comes first. */
+function partOf(work: LaneWork, isTransactional: boolean): LaneWork {
+  const { items, serial, counted, passing } = work;
+  const isRefused = [...plansOf(work)].some(({ refusesSavepoints }) => refusesSavepoints);
+  const usable = (plan: TablePlan) => (isRefused ? { ...plan, hasSavepoints: false } : plan);
   const belongs = ({ plan }: { readonly plan: TablePlan }) => plan.isTransactional === isTransactional;
   return {
     items: items.filter(({ entry }) => belongs(entry)),
     serial: serial.filter(belongs),
-    counted: new Map([...counted].filter(([plan]) => belongs({ plan }))),
-    passing: passing.filter(belongs),
+    counted: new Map([...counted].filter(([plan]) => belongs({ plan })).map(([plan, rows]) => [usable(plan), rows])),
+    passing: passing.filter(belongs).map(({ plan, image }) => ({ plan: usable(plan), image })),
   };
 }
 

@@ -82,7 +82,8 @@ class SerialWriter {
       return this.#change(plan, (large) => insertStatement(plan, verb, row, large), false);
     }
     const text = valuesText(plan, row);
-    const isFull = !multipleRows || this.#rows >= statementRowsMax || this.#text.length + text.length > statementBytesMax;
+    const isAlone = !multipleRows || (isReplace && plan.overwritesSingly);
+    const isFull = isAlone || this.#rows >= statementRowsMax || this.#text.length + text.length > statementBytesMax;
     if (plan !== this.#plan || verb !== this.#verb || isFull) this.#close();
     this.#plan = plan;
     this.#verb = verb;

@@ -48,9 +48,10 @@ export class StatementGroups {
     const text = kind === "delete" ? keyText(plan, row) : kind === "evict" ? rivals(plan, row, row) : valuesText(plan, row);
     if (text === null) return;
     const group = this.#group(kind, plan, assigned);
+    const isAlone = !limits.multipleRows || (plan.overwritesSingly && (kind === "replace" || kind === "update"));
     if (
       group.rows > 0 &&
-      (!limits.multipleRows || group.rows >= limits.statementRowsMax || group.text.length + text.length > limits.statementBytesMax)
+      (isAlone || group.rows >= limits.statementRowsMax || group.text.length + text.length > limits.statementBytesMax)
     ) {
       this.#close(group);
     }

@@ -95,6 +95,10 @@ export interface TablePlan {
   readonly isTransactional: boolean;
   /** Changes to the target table can be rolled back to a savepoint. */
   readonly hasSavepoints: boolean;
+  /** A transaction that has changed it cannot set any savepoint. */
+  readonly refusesSavepoints: boolean;
+  /** If a statement meets a duplicate key, MySQL 9 leaves its earlier rows out of a full-text index. */
+  readonly overwritesSingly: boolean;
   /** The target takes rows of this table by INSERT only: neither REPLACE nor ON DUPLICATE KEY UPDATE works on it. */
   readonly plainInserts: boolean;
   /**
@@ -208,7 +212,8 @@ export function planTable(
   const keyColumns = key === undefined ? null : (key.parts as number[]);
   const counterIndex = columns.find((_, at) => targetOf[at]?.autoIncrement === true)?.sourceIndex ?? -1;
   // After a rollback to a savepoint, MariaDB may leave a restored row out of a full-text index.
-  const losesWords = dialect === "mariadb" && target.indexes.some(({ kind }) => kind === "fulltext");
+  const hasFullText = target.indexes.some(({ kind }) => kind === "fulltext");
+  const losesWords = dialect === "mariadb" && hasFullText;
   // Without REPLACE, a short-lived row can advance the counter only at its own time, when no other row is in its way.
   const keepsOrder = role !== "none" || (counterIndex >= 0 && (hasPeriodKey || ((keepsRowStart || losesWords) && uniques.length > 1)));
   const mayBeDeletedTwice = [...source.foreignKeys, ...target.foreignKeys].some(({ onDelete }) => onDelete?.toUpperCase() === "CASCADE");
@@ -250,6 +255,8 @@ export function planTable(
     hasLooseCounter: counterIndex >= 0 && keyColumns?.every((at) => columns[at]?.sourceIndex !== counterIndex) === true,
     isTransactional: !ignoresSnapshots(target),
     hasSavepoints: dialect !== "tidb" && target.engine?.toLowerCase() === "innodb" && !losesWords,
+    refusesSavepoints: target.engine?.toLowerCase() === "aria",
+    overwritesSingly: dialect === "mysql" && hasFullText,
     plainInserts: hasPeriodKey || keepsRowStart || isSequence,
     hasStricterKey: hasStricterKey(source, target, dialect),
     isStrict: !takesSameValues(
