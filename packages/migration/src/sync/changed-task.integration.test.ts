@@ -291,10 +291,13 @@ test("an operator's statement passes the filter that stopped the task, but has t
   expect(await other.sql("SHOW COLUMNS FROM d.t")).toHaveLength(1);
 });
 
-test("rows that an ignored TRUNCATE has kept are not cut by a lenient ALTER", async () => {
+test.each([
+  ["SET sql_mode = ''; ALTER", /10006.*column 's'/],
+  ["ALTER IGNORE", /36061.*break the new rule/],
+])("rows that an ignored TRUNCATE has kept are not cut by %s", async (alter, problem) => {
   const copied = "CREATE TABLE t (k INT PRIMARY KEY, s VARCHAR(9)); INSERT t VALUES (1, 'abcdefgh')";
-  const config = await prepare(mariadb, other, { copied, logged: "TRUNCATE t; SET sql_mode = ''; ALTER TABLE t MODIFY s VARCHAR(3)" });
-  await expect(catchUp({ ...config, filters: [ruleFor(["truncate table"], "Ignore")] })).rejects.toThrow(/10006.*column 's'/);
+  const config = await prepare(mariadb, other, { copied, logged: `TRUNCATE t; ${alter} TABLE t MODIFY s VARCHAR(3)` });
+  await expect(catchUp({ ...config, filters: [ruleFor(["truncate table"], "Ignore")] })).rejects.toThrow(problem);
 });
 
 test.each([

@@ -77,12 +77,15 @@ export async function refuseAlterOfFilteredRows(
   event: QueryEvent,
   signal: AbortSignal,
 ): Promise<void> {
-  const { isFiltered, tables, router, target, beforeExecute } = options;
-  if (!isFiltered(schema, name) || !tables.isWanted(schema, name) || tables.isCopied(schema, name, event.end)) return;
+  const { isFiltered, mayHaveKeptRows, tables, router, target, beforeExecute } = options;
+  if (!mayHaveKeptRows(schema, name) || !tables.isWanted(schema, name) || tables.isCopied(schema, name, event.end)) return;
   const route = router.route(schema, name);
   const there = await tables.presentTargetDefinition(route.schema, route.table, signal).catch(nullWhenClosed);
   if (there === null) return;
-  const parts = passingParts(options, statements() ?? [], event);
+  // Whether an ignored statement has kept rows is only a suspicion, so it counts only where they would be destroyed.
+  const parts = passingParts(options, statements() ?? [], event).filter(
+    (part) => isFiltered(schema, name) || (part.kind === "alterTable" && part.ignore === true),
+  );
   for (const { effect, condition } of parts.flatMap((part) => effectsOfOtherRows(part, there))) {
     await beforeExecute();
     if (!(await hasRows(target, bytesOf(`${quoteTable(route.schema, route.table)} WHERE ${condition}`), signal))) continue;

@@ -36,6 +36,11 @@ test.each([
   ],
   ["(a int, CONSTRAINT own CHECK (a > 0))", "(a int, CONSTRAINT t_chk_1 CHECK (a > 0))", "check own is named t_chk_1 in the target"],
   ["(a int, CONSTRAINT own CHECK (a > 0) NOT ENFORCED)", "(a int)", "check own, which is not enforced, is only in the source"],
+  [
+    "(v vector(2) NOT NULL, VECTOR KEY k (v) `m`='12' `distance`='cosine')",
+    "(v vector(2) NOT NULL, VECTOR KEY k (v))",
+    "index k: definition is vector (v) distance=cosine m=12 in the source and vector (v) in the target",
+  ],
   ["(a int)", "(a int, KEY k (a))", "index k is only in the target"],
   ["(a int, UNIQUE KEY k (a))", "(a int, KEY k (a))", "index k: definition is unique (a) in the source and index (a) in the target"],
   ["(a int CHECK (a > 0))", "(a int)", "table: number of checks is 1 in the source and 0 in the target"],

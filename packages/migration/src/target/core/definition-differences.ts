@@ -345,7 +345,9 @@ function indexText(index: IndexDefinition, columns: readonly ColumnDefinition[],
   });
   const method = isSameFamily && using === "hash" ? " USING HASH" : "";
   const parser = options.find((option) => option.startsWith("WITH PARSER"))?.replaceAll("`", "");
-  return `${kind} (${texts.join()})${method}${parser === undefined ? "" : ` ${parser}`}${invisible ? " invisible" : ""}`;
+  // A vector index takes them from its server's settings, which the binlog omits.
+  const search = options.map((option) => option.replaceAll(/[`']/g, "").toLowerCase()).filter((option) => /^(?:m|distance)=/.test(option));
+  return [`${kind} (${texts.join()})${method}`, parser ?? [], search.toSorted(), invisible ? "invisible" : []].flat().join(" ");
 }
 
 /** The method, its columns, and the partitions' names, values or number. Those of system versioning come and go with each server's own history. */
