@@ -67,8 +67,9 @@ test("they warn if --remove-meta makes an incremental task begin elsewhere than 
 test("they warn if a task begins at the present although a stopped one has a checkpoint for its tables", async () => {
   await using source = await startMariadb(world);
   await using target = await startMariadb(world);
-  const former = await prepare(source, target, { copied: "CREATE TABLE t (id INT PRIMARY KEY)", logged: "INSERT t VALUES (1)" });
+  const former = await prepare(source, target, { copied: "CREATE TABLE t (id INT PRIMARY KEY)", logged: "DO 0" });
   await catchUp(former);
+  await target.sql("DELETE FROM dm_meta.task_syncer_checkpoint WHERE NOT is_global");
   const warns = async (change: Partial<typeof former>, started: (typeof former)[] = []) =>
     (await checkTask(world, [{ ...former, meta: null, ...change }], { started })).text.includes("26150");
   expect([await warns({ name: "new" }), await warns({ metaSchema: "other" })]).toEqual([true, true]);

@@ -115,7 +115,11 @@ export async function formerTaskRisks(
     const place = quoteTable(home ?? "", records ?? "");
     const rows = live.has(place) ? [] : await checkpoint(place);
     const [, , , file, offset] = rows.find(([isGlobal]) => isGlobal === "1") ?? [];
-    if (file !== undefined && rows.some(([, schema, table]) => own.has(quoteTable(schema ?? "", table ?? ""))))
+    if (file === undefined) continue;
+    // A table is in the checkpoint only once it has changed.
+    const copy = quoteTable(home ?? "", (records ?? "").replace(/syncer_checkpoint$/, "copy_table"));
+    const copied = await rowsOrNone(target, `SELECT 0, cp_schema, cp_table FROM ${copy} WHERE id = ${quoteText(sourceId)}`, signal);
+    if ([...rows, ...copied].some(([, schema, table]) => own.has(quoteTable(schema ?? "", table ?? ""))))
       risks.push(dmErrors.formerCheckpoint([place, sourceId, `(${file}, ${offset})`]));
   }
   return risks;

@@ -484,7 +484,7 @@ export const unitErrors = {
   sourceCrashed: syncUnit(
     36197,
     (file: string) =>
-      `the source crashed at the end of ${file}, and since its innodb_flush_log_at_trx_commit is not 1, it may have lost commits that the target has`,
+      `the source crashed at the end of ${file}, and since its innodb_flush_log_at_trx_commit or sync_binlog is not 1, its tables and its binlog may have kept different commits`,
     "Replication continues. Please run `validation repair --all-rows`, which lists the rows that differ, and clears this warning if there are none.",
     { level: "medium", scope: "upstream" },
   ),

@@ -366,12 +366,14 @@ test.each(families)("a crash of a %s source is reported if it can lose commits, 
   const usual = await prepare(source, target, { copied: "CREATE TABLE t (id INT PRIMARY KEY)", logged: "INSERT t VALUES (1)" });
   const config = { ...usual, enableGtid: true };
   await catchUp(config);
-  const codesAfter = async (signal: "SIGTERM" | "SIGKILL", flushes: number) => {
+  const codesAfter = async (signal: "SIGTERM" | "SIGKILL", flushes: number, syncs = 1) => {
     await source.sql("FLUSH LOGS");
     await source.kill(signal);
     await source.restart();
-    await source.sql(`SET GLOBAL innodb_flush_log_at_trx_commit = ${flushes}; FLUSH LOGS`);
+    await source.sql(`SET GLOBAL innodb_flush_log_at_trx_commit = ${flushes}, GLOBAL sync_binlog = ${syncs}; FLUSH LOGS`);
     return (await doubtsOf(config)).map(({ code }) => code).filter((code) => code === 36197);
   };
   expect([await codesAfter("SIGTERM", 2), await codesAfter("SIGKILL", 1), await codesAfter("SIGKILL", 2)]).toEqual([[], [], [36197]]);
+  await target.sql("DELETE FROM dm_meta.task_row_warning");
+  expect(await codesAfter("SIGKILL", 1, 0)).toEqual([36197]);
 });

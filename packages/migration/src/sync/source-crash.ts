@@ -1,4 +1,4 @@
-/** A source that does not flush its redo log at each commit can lose transactions in a crash that its binlog, and so the target, has. */
+/** A source that does not flush both its redo log and its binlog at each commit can lose, in a crash, transactions from only one of them. */
 import type { World } from "@skein/base";
 import { compareBinlogFiles, firstOffset, MysqlServerError, openBinlogStream, openConnection } from "@skein/mysql";
 import { variable } from "../check/source-facts.ts";
@@ -13,7 +13,8 @@ export async function fileOfLossyCrash(world: World, log: SourceLog, known: Land
   const files = log.files.filter(({ file }) => compareBinlogFiles(file, known.file) >= 0).slice(-filesMax);
   if (files.length < 2) return null;
   await using source = await openConnection(world, log.endpoint, { mode: "text", signal });
-  if (!["0", "2"].includes(await variable(source, "innodb_flush_log_at_trx_commit", signal))) return null;
+  const flushesRedo = !["0", "2"].includes(await variable(source, "innodb_flush_log_at_trx_commit", signal));
+  if (flushesRedo && (await variable(source, "sync_binlog", signal)) === "1") return null;
   for (const [at, { file, sizeBytes }] of files.entries()) {
     const next = files[at + 1];
     if (next === undefined || (await formatOf(world, log, next.file, signal))?.isAtStartup !== true) continue;
