@@ -459,3 +459,12 @@ test("a copy of locked tables ends although FLUSH TABLES waits for its lock", as
   await flush;
   expect(await expectEqual(mysql8, other, "d")).toBe(1);
 });
+
+test.each([
+  ["SET timestamp = UNIX_TIMESTAMP() - 5", "31"],
+  ["DO 0", "11"],
+])("after %s, an older state of a sequence leaves %s", async (clock, next) => {
+  const logged = `DO SETVAL(s, 20); DO NEXTVAL(s); ${clock}; INSERT s VALUES (11, 1, 99999, 1, 1, 10, 0, 0)`;
+  await catchUp(await prepare(mariadb, other, { copied: "CREATE SEQUENCE s CACHE 10 MAXVALUE 99999", logged }));
+  expect(await other.sql("SELECT next_not_cached_value n FROM d.s")).toEqual([{ n: next }]);
+});

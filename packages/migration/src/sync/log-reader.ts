@@ -20,6 +20,7 @@ import { hasOwnColumns, orderedUpdates } from "./core/own-columns.ts";
 import { guardedFilter, lacksComputedColumn, mayHideReplace, partialChanges, withDefaults } from "./core/partial-rows.ts";
 import type { PositionGuard } from "./core/position-guard.ts";
 import { presentChanges } from "./core/present-rows.ts";
+import { SequenceStates } from "./core/sequence-states.ts";
 import type { ShadowRows } from "./core/shadow-rows.ts";
 import type { TablePlaces } from "./core/table-places.ts";
 import { TransactionOutline } from "./core/transaction-outline.ts";
@@ -85,6 +86,7 @@ const noChanges: ReadonlyMap<string, number> = new Map();
 
 export class LogReader {
   readonly #options: LogReaderOptions;
+  readonly #sequences = new SequenceStates();
   readonly #delay = new BatchDelay();
   readonly #limits: HoldLimits;
   readonly #prepared = new Map<string, { readonly rows: readonly PreparedRows[]; readonly bytes: number }>();
@@ -422,6 +424,7 @@ export class LogReader {
     const before = transaction.changes.add(sourceKey, count);
     const passed = places.passed(sourceKey, { event: at, rowsEvent: number, before, count });
     if (passed > 0) changes = changes.slice(passed * perChange);
+    if (rows.plan.isSequence) changes = changes.filter((row) => !this.#sequences.isOvertaken(rows.plan, row, event.timestamp));
     if (this.#committedMs === 0) this.#committedMs = event.timestamp * 1000;
     const isSafe = guard.isSafe || (state.safeUntil !== null && order.isWithin(at, state.safeUntil));
     const facts = { isSafe, sizeBytes: event.sizeBytes, committedMs: this.#committedMs };
