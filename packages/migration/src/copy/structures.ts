@@ -28,6 +28,7 @@ import { getsStricterKey, hasStricterKey } from "../target/core/stricter-keys.ts
 import { lenientMode, strictMode, takesSameValues } from "../target/core/strictness.ts";
 import { withFreeCheckNames } from "../target/free-check-names.ts";
 import { withStoredKeyNames } from "../target/generated-names.ts";
+import { takeTurn } from "../target/take-turn.ts";
 import type { Target } from "../target/target.ts";
 import { duplicateIn, isMissingTable, refusalIn } from "../target/target-errors.ts";
 import { type CopyColumns, copyColumns } from "./core/columns.ts";
@@ -265,9 +266,11 @@ export async function raiseCounter(
   signal: AbortSignal,
 ): Promise<void> {
   const hasNumbers = found.definition.columns.some(({ autoIncrement }) => autoIncrement === true);
-  if (hasNumbers && nextNumberOf(found.create) < nextNumber) {
-    await target.ddl(`ALTER TABLE ${targetName(route)} AUTO_INCREMENT = ${nextNumber}`, { signal, assignments: asInSource });
-  }
+  if (!hasNumbers || nextNumberOf(found.create) >= nextNumber) return;
+  // The statement would also lower a counter that another source has raised meanwhile.
+  await using _turn = await takeTurn(target, `${route.schema}.${route.table}`, signal);
+  if (nextNumberOf((await readTargetTable(target, route, signal))?.create ?? "") >= nextNumber) return;
+  await target.ddl(`ALTER TABLE ${targetName(route)} AUTO_INCREMENT = ${nextNumber}`, { signal, assignments: asInSource });
 }
 
 /**

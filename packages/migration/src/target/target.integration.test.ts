@@ -1,7 +1,8 @@
 import { nodeWorld, Secret } from "@skein/base";
-import { openConnection, parseGtidSet } from "@skein/mysql";
+import { openConnection, parseCreateTable, parseGtidSet } from "@skein/mysql";
 import { type DatabaseServer, startMariadb, startMysql } from "@skein/servers";
 import { afterAll, beforeAll, describe, expect, test } from "vitest";
+import { raiseCounter } from "../copy/structures.ts";
 import { createCheckpointStore } from "./checkpoint-store.ts";
 import { openTarget, removeMeta, type TargetConfig } from "./target.ts";
 
@@ -166,4 +167,23 @@ describe.each([
     await removeMeta(world, config.endpoint, { name: "t", metaSchema: "dm_meta" });
     expect(await server.sql("SHOW TABLES FROM dm_meta")).toEqual([]);
   });
+});
+
+test("of two sources that raise one counter at once, the higher number stays", async () => {
+  await using server = await startMariadb(world);
+  await server.sql("CREATE DATABASE d; CREATE TABLE d.t (id INT AUTO_INCREMENT PRIMARY KEY)");
+  const endpoint = { host: server.host, port: server.port, user: server.user, password: new Secret(server.password) };
+  const route = { schema: "d", table: "t", extracted: [] };
+  const create = "CREATE TABLE t (id INT AUTO_INCREMENT PRIMARY KEY)";
+  const found = { create, definition: parseCreateTable(create, { flavor: "mariadb", schema: "d" }) };
+  const raise = async (next: bigint) => {
+    const config = { endpoint, task: "t", sourceId: `s${next}`, metaSchema: "dm_meta", connectionsMax: 2 };
+    await using target = await openTarget(world, config, { role: "copy", worker: "w", signal: never });
+    await target.takeOver();
+    await raiseCounter(target, route, found, next, never);
+  };
+  await raise(50n);
+  await Promise.all([raise(201n), raise(101n)]);
+  await raise(150n);
+  expect(JSON.stringify(await server.sql("SHOW CREATE TABLE d.t"))).toContain("AUTO_INCREMENT=201");
 });
