@@ -209,3 +209,45 @@ test("hot writes are spread by moving leaders and peers", async () => {
   expect(Math.max(...leads)).toBeLessThanOrEqual(5);
   expect(Math.max(...peers)).toBeLessThanOrEqual(9);
 });
+
+describe("disks with less than 50 GiB free", () => {
+  const gib = 1024 ** 3;
+  const counts = (cluster: ModelCluster, ids: readonly number[]) => ids.map((id) => cluster.storeView(id).regionCount);
+
+  test.each(["v2", "v1"])("stores that share a busy disk are balanced by size, and stay so, formula %s", async (version) => {
+    const sim = new Simulation({ seed: 1 });
+    const cluster = await startModel(sim, { schedule: { storeLimit: unlimited, regionScoreFormulaVersion: version } });
+    model = cluster;
+    const ids = [1, 2, 3, 4];
+    const random = sim.random.fork("other writers");
+    const pass = async (seconds: number) => {
+      for (let second = 0; second < seconds; second += 5) {
+        for (const id of ids) cluster.setStats(id, { available: 45 * gib + random.below(500) * 1024 ** 2 });
+        await sim.pass(5000);
+      }
+    };
+    for (const id of ids) cluster.addStore(id, [], 200);
+    fill(cluster, 20, [1, 2, 3], 1);
+    await pass(300);
+    expect(Math.max(...counts(cluster, ids)) - Math.min(...counts(cluster, ids))).toBeLessThanOrEqual(2);
+    const { moves } = cluster.done;
+    await pass(300);
+    expect(cluster.done.moves).toBe(moves);
+  });
+
+  test.each([
+    { disks: [40, 40, 40, 40], least: [28, 28, 28, 28] },
+    { disks: [20, 40, 40, 40], least: [0, 40, 40, 40] },
+    { disks: [37, 40, 40, 40], least: [1, 30, 30, 30] },
+  ])("disks of $disks GiB are filled by their free space, and then nothing moves", async ({ disks, least }) => {
+    const sim = new Simulation({ seed: 1 });
+    model = await startModel(sim, { schedule: { storeLimit: unlimited } });
+    for (const [index, capacityGib] of disks.entries()) model.addStore(index + 1, [], capacityGib);
+    fill(model, 40, [1, 2, 3], 96);
+    await rest(sim, model, 900_000);
+    for (const [index, count] of counts(model, [1, 2, 3, 4]).entries()) expect(count).toBeGreaterThanOrEqual(least[index] as number);
+    const { moves } = model.done;
+    await sim.pass(300_000);
+    expect(model.done.moves).toBe(moves);
+  });
+});

@@ -35,24 +35,34 @@ export function leaderScore(store: StoreView, policy: string, delta = 0): number
   return (sum + delta) / Math.max(store.leaderWeight, 1e-6);
 }
 
+export interface ScoreOptions {
+  readonly version: string;
+  readonly highSpaceRatio: number;
+  readonly lowSpaceRatio: number;
+}
+
 /** A store's region score by formula v1 or v2. Sizes are in MiB. */
-export function regionScore(
-  store: StoreView,
-  options: { readonly version: string; readonly highSpaceRatio: number; readonly lowSpaceRatio: number },
-  deltaMib = 0,
-): number {
+export function regionScore(store: StoreView, options: ScoreOptions, deltaMib = 0): number {
   const weight = Math.max(store.regionWeight, 1e-6);
   const size = store.regionSize + deltaMib;
+  if (options.version === "v1") return scoreV1(store, options, size) / weight;
+  const { factor, shortage } = termsV2(store, options);
+  return (factor * size + shortage) / weight;
+}
+
+/** The region score without the penalty for scarce space, which outweighs every size. */
+export function sizeScore(store: StoreView, options: ScoreOptions, deltaMib: number): number {
+  const factor = options.version === "v1" ? 1 : termsV2(store, options).factor;
+  return (factor * (store.regionSize + deltaMib)) / Math.max(store.regionWeight, 1e-6);
+}
+
+function termsV2(store: StoreView, options: ScoreOptions): { readonly factor: number; readonly shortage: number } {
   const capacity = (store.stats?.capacity ?? 0) / gib;
   const available = (store.stats?.available ?? 0) / gib;
-  if (options.version === "v1") return scoreV1(store, options, size) / weight;
   const floor = Math.max(50, capacity * (1 - options.lowSpaceRatio));
-  let score: number;
-  if (available >= capacity || capacity < 1) score = size;
-  else if (available > floor)
-    score = (1 + (256 * (Math.log(capacity) - Math.log(available - floor + 1))) / (capacity - available + floor - 1)) * size;
-  else score = (1 + (256 * Math.log(capacity)) / capacity) * size + (1e10 * (floor - available)) / floor;
-  return score / weight;
+  if (available >= capacity || capacity < 1) return { factor: 1, shortage: 0 };
+  if (available <= floor) return { factor: 1 + (256 * Math.log(capacity)) / capacity, shortage: (1e10 * (floor - available)) / floor };
+  return { factor: 1 + (256 * (Math.log(capacity) - Math.log(available - floor + 1))) / (capacity - available + floor - 1), shortage: 0 };
 }
 
 /** Scores by size while space is plentiful and by free space when it is scarce, interpolating in between. */

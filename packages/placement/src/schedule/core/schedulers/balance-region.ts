@@ -6,7 +6,8 @@ import { influenceOn } from "../influence.ts";
 import { isEmptyRegion, peerOn } from "../regions.ts";
 import { peerCost, smallPeerCost, smallRegionMib } from "../store-limits.ts";
 import { defineScheduler, wholeRange } from "./definition.ts";
-import { draw, drawsMax, idle, isMovable, movePeer, one, type ScheduleResult, scoreOf } from "./scheduler.ts";
+import { draw, drawsMax, idle, isMovable, movePeer, one, type ScheduleResult } from "./scheduler.ts";
+import { scoreOf, staysMoreLoaded } from "./store-load.ts";
 
 /**
  * The weight of moves in progress. They count only against a further move: departures from the source and arrivals at the target. Counted
@@ -43,19 +44,21 @@ export function balanceRegion(context: ScheduleContext, description: string): Sc
       if (isEmptyRegion(region) && view.averageRegionSize > 10) continue;
       const cost = region.approximateSize <= smallRegionMib ? smallPeerCost : peerCost;
       if (regionSource(context, source, cost) !== null) continue;
-      const target = view
+      const targets = view
         .stores()
         .filter((store) => peerOn(region.meta, store.meta.id) === null && regionTarget(context, store, cost) === null)
         .filter((store) => context.policy.isAsGood(region, source.meta.id, store.meta.id))
-        .sort((a, b) => scoreOf(context, a, delta(a)) - scoreOf(context, b, delta(b)) || a.meta.id - b.meta.id)[0];
-      if (target === undefined) {
+        .sort((a, b) => scoreOf(context, a, delta(a)) - scoreOf(context, b, delta(b)) || a.meta.id - b.meta.id);
+      if (targets.length === 0) {
         why = "no store may take a peer of the sampled regions";
         continue;
       }
-      const size = Math.max(region.approximateSize, 1);
-      const from = scoreOf(context, source, influenceFactor * Math.min(0, delta(source)) - Math.max(tolerant, size));
-      const to = scoreOf(context, target, influenceFactor * Math.max(0, delta(target)) + Math.max(tolerant, size));
-      if (!(from > to)) continue;
+      const movedMib = Math.max(tolerant, region.approximateSize);
+      const from = { store: source, deltaMib: influenceFactor * Math.min(0, delta(source)) - movedMib };
+      const target = targets.find((store) =>
+        staysMoreLoaded(context, from, { store, deltaMib: influenceFactor * Math.max(0, delta(store)) + movedMib }),
+      );
+      if (target === undefined) continue;
       const plan = movePeer(context, region, { description, kinds: ["region"], from: source.meta.id, to: target.meta.id });
       if ("operator" in plan) return one(plan.operator);
       why = plan.refusal;

@@ -7,7 +7,6 @@ import { leaderTarget } from "../filters.ts";
 import { influenceOn } from "../influence.ts";
 import type { Operator, OperatorKind } from "../operator.ts";
 import { isDown, isHealthy, isInJointState, isPending, leaderOf, leaderStore, peerOn, voters } from "../regions.ts";
-import { regionScore } from "../store-facts.ts";
 
 export interface ScheduleResult {
   /** Each entry is one operator, or the pair for a merge. */
@@ -103,11 +102,4 @@ export function movePeer(
     useJoint: context.schedule.enableJointConsensus,
     storeDownMs: context.schedule.maxStoreDownTimeMs,
   });
-}
-
-/** A region counts as at least 1 MiB, so that the unmeasured regions of a new cluster are balanced by count. */
-export function scoreOf(context: ScheduleContext, store: StoreView, deltaMib = 0): number {
-  const { regionScoreFormulaVersion: version, highSpaceRatio, lowSpaceRatio } = context.schedule;
-  const counted = store.regionSize >= store.regionCount ? store : { ...store, regionSize: store.regionCount };
-  return regionScore(counted, { version, highSpaceRatio, lowSpaceRatio }, deltaMib);
 }
