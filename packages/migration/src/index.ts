@@ -28,6 +28,7 @@ export { dmErrors } from "./errors.ts";
 export { type Master, type MasterOptions, startMaster } from "./master/dm-master.ts";
 export type { CheckOutcome, MasterMethod, MasterParts, MasterService } from "./master/service-context.ts";
 export { createSyncUnit, type SyncUnit, type SyncUnitOptions } from "./sync/sync-unit.ts";
-export { openTarget, removeMeta, type Target, type TargetConfig } from "./target/target.ts";
+export { removeMeta } from "./target/meta-schema.ts";
+export { openTarget, type Target, type TargetConfig } from "./target/target.ts";
 export { masterWire, wireSchema, workerWire } from "./wire/wire.ts";
 export { startWorker, type Worker, type WorkerOptions, type WorkerReaders } from "./worker/dm-worker.ts";

@@ -22,12 +22,13 @@ import { type Route, type Router, withRoutedKeys } from "../filter/core/router.t
 import { hasIndex, nameOf } from "../shard/core/structure.ts";
 import { outdatesPlans } from "../sync/core/outdates-plans.ts";
 import { commentVersion } from "../sync/server-defaults.ts";
-import { bytesOf, textLiteral, textOf } from "../target/core/meta-tables.ts";
+import { bytesOf, textOf } from "../target/core/meta-tables.ts";
 import { shownTable } from "../target/core/shown-table.ts";
 import { getsStricterKey, hasStricterKey } from "../target/core/stricter-keys.ts";
 import { lenientMode, strictMode, takesSameValues } from "../target/core/strictness.ts";
 import { withFreeCheckNames } from "../target/free-check-names.ts";
 import { withStoredKeyNames } from "../target/generated-names.ts";
+import { hasSchema } from "../target/meta-schema.ts";
 import { takeTurn } from "../target/take-turn.ts";
 import type { Target } from "../target/target.ts";
 import { duplicateIn, isMissingTable, refusalIn } from "../target/target-errors.ts";
@@ -84,8 +85,7 @@ export async function createSchema(
   flavor: StructureSource["flavor"],
   signal: AbortSignal,
 ): Promise<boolean> {
-  const { rows } = await target.query(`SELECT 1 FROM information_schema.SCHEMATA WHERE SCHEMA_NAME = ${textLiteral(schema)}`, signal);
-  if (rows.length > 0) return false;
+  if (await hasSchema(target, schema, signal)) return false;
   const dialect = dialectOf(target);
   const head = `CREATE DATABASE IF NOT EXISTS ${quoteIdentifier(schema)}`;
   const own = source !== null && dialect === flavor ? source.create.replace(/^CREATE DATABASE `(?:[^`]|``)+`/, () => head) : "";

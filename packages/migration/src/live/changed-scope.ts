@@ -4,7 +4,8 @@
  */
 import { type CodedError } from "@skein/base";
 import { dmErrors } from "../errors.ts";
-import { createMetaSchema, textOf } from "../target/core/meta-tables.ts";
+import { textOf } from "../target/core/meta-tables.ts";
+import { missingMetaSchema } from "../target/meta-schema.ts";
 import { onlyNarrows, type Split, scopeText, splitTables, superseded } from "./core/scopes.ts";
 import { acceptScope, loadScopes, type SavedScope, saveScope } from "./saved-scopes.ts";
 import { hasCheckpoint, type Servers, surveyAdded, tablesOf } from "./survey.ts";
@@ -27,7 +28,10 @@ export async function settleScope(servers: Servers): Promise<ScopeChanges> {
   if (used.length > 0 && others.length === 0) return { former, warnings: [] };
 
   // Without a copy, nothing has been written to the target yet.
-  if (isIncremental && used.length === 0) await target.execute(textOf(createMetaSchema(config.metaSchema)), signal);
+  if (isIncremental && used.length === 0) {
+    const inBytes = { query: (sql: string) => target.query(textOf(sql), signal) };
+    for (const sql of await missingMetaSchema(inBytes, config.metaSchema, signal)) await target.execute(textOf(sql), signal);
+  }
 
   const split = splitTables(others, config);
   const updated = splitTables(former, config).added;

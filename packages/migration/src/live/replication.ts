@@ -2,7 +2,7 @@
 import { isAbort } from "@skein/base";
 import { dmErrors } from "../errors.ts";
 import type { SyncUnit } from "../sync/sync-unit.ts";
-import { codedTargetError } from "../target/target.ts";
+import { codedTargetError } from "../target/target-errors.ts";
 import type { Unit } from "../unit.ts";
 import { Addition, type ReplicationOptions } from "./addition.ts";
 import { type ScopeChanges, settleScope } from "./changed-scope.ts";

@@ -2,7 +2,7 @@
 import type { World } from "@skein/base";
 import { checkTask } from "../check/check-task.ts";
 import { endpointOf } from "../endpoint.ts";
-import { removeMeta } from "../target/target.ts";
+import { removeMeta } from "../target/meta-schema.ts";
 import type { MasterParts } from "./service-context.ts";
 
 export function masterParts(world: World): MasterParts {

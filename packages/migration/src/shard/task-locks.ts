@@ -5,9 +5,8 @@ import { type Connection, openConnection } from "@skein/mysql";
 import type { SubtaskConfig } from "../config/subtask-config.ts";
 import { endpointOf } from "../endpoint.ts";
 import { dmErrors } from "../errors.ts";
-import { createMetaSchema } from "../target/core/meta-tables.ts";
-import { codedTargetError } from "../target/target.ts";
-import { isMissingTable } from "../target/target-errors.ts";
+import { missingMetaSchema } from "../target/meta-schema.ts";
+import { codedTargetError, isMissingTable } from "../target/target-errors.ts";
 import { stepsOf } from "../worker/core/subtask.ts";
 import { lockId, memberOf, type Shard, withoutMembers } from "./core/group.ts";
 import { type Lock, lockOf, relock, type Unlocking, unlock } from "./core/locks.ts";
@@ -22,7 +21,8 @@ export const hasLocks = ({ shardMode, mode }: SubtaskConfig): boolean => shardMo
 /** Records the sources that every schema change has to wait for. The shards of any others no longer count. */
 export async function expectSources(world: World, task: SubtaskConfig, sources: readonly string[], signal: AbortSignal): Promise<void> {
   await withStore(world, task, signal, async (store, connection) => {
-    for (const statement of [createMetaSchema(task.metaSchema), ...createShardTables(task)]) await connection.execute(statement, signal);
+    const schema = await missingMetaSchema(connection, task.metaSchema, signal);
+    for (const statement of [...schema, ...createShardTables(task)]) await connection.execute(statement, signal);
     const known = await store.sources();
     for (const source of sources) if ((known.get(source) ?? "removed") === "removed") await store.setSource(source, "expected");
     const isGone = ({ source }: Pick<Shard, "source">) => !sources.includes(source);

@@ -1,5 +1,8 @@
-/** Failures of a target transaction that the retry loop must distinguish. */
-import { MysqlServerError } from "@skein/mysql";
+/** Failures of a target transaction that the retry loop must distinguish, and the form in which they are reported. */
+import { isCodedError } from "@skein/base";
+import { MysqlConnectionError, MysqlServerError } from "@skein/mysql";
+import { dmErrors } from "../errors.ts";
+import { statementHead } from "./core/classify.ts";
 
 /** The outcome of a COMMIT is not known. */
 export class UnknownOutcome extends Error {
@@ -52,4 +55,12 @@ export const isDenied = (error: unknown): boolean => [1044, 1142, 1143].includes
 export function nullWhenClosed(error: unknown): null {
   if (refusalIn(error) !== null) return null;
   throw error;
+}
+
+/** An error of the drivers in the product's form; coded ones and aborts pass. */
+export function codedTargetError(error: unknown, statement: string): unknown {
+  if (isCodedError(error)) return error;
+  if (error instanceof MysqlServerError) return dmErrors.databaseExecute([statementHead(statement)], error);
+  if (error instanceof MysqlConnectionError) return dmErrors.databaseDriver([], error);
+  return error;
 }

@@ -4,7 +4,8 @@ import { type DatabaseServer, startMariadb, startMysql } from "@skein/servers";
 import { afterAll, beforeAll, describe, expect, test } from "vitest";
 import { raiseCounter } from "../copy/structures.ts";
 import { createCheckpointStore } from "./checkpoint-store.ts";
-import { openTarget, removeMeta, type TargetConfig } from "./target.ts";
+import { removeMeta } from "./meta-schema.ts";
+import { openTarget, type TargetConfig } from "./target.ts";
 
 const world = nodeWorld();
 const never = new AbortController().signal;

@@ -1,16 +1,9 @@
 /**
- * Access to the downstream, behind a fence: of all workers that think they own a source, only the one that took it over last
- * can write.
- *
- *   fence row (source id, epoch)   every transaction holds it shared and compares the epoch before COMMIT;
- *                                  a DDL holds it shared on one connection and runs on another
- *   take-over                      ends the old owner's connections by id, then raises the epoch holding the row exclusively
- *   commit marks                   every transaction leaves one, and goes on only if those of the earlier ones are still there
- *
+ * Access to the downstream: queries, and transactions and DDL behind the fence, with their retries.
  * Connections are in "bytes" mode: statements and values are ByteStrings.
  */
 
-import { Backoff, isCodedError, Semaphore, type World } from "@skein/base";
+import { Backoff, Semaphore, type World } from "@skein/base";
 import {
   type Connection,
   type ExecuteResult,
@@ -22,15 +15,16 @@ import {
 } from "@skein/mysql";
 import { fixedSession } from "../endpoint.ts";
 import { dmErrors } from "../errors.ts";
-import { Control, ignoreServerRefusal, useExplicitTimestamps } from "./control.ts";
+import { Control, ignoreServerRefusal } from "./control.ts";
 import { classifyTargetErrno, isIgnorableDdlErrno, statementHead } from "./core/classify.ts";
-import { type CommitMark, CommitMarks, type MarkCheck } from "./core/commit-marks.ts";
-import { createFenceTables, createMetaSchema, metaTable, metaTableSuffixes, nameLiteral, textLiteral, textOf } from "./core/meta-tables.ts";
+import type { CommitMark } from "./core/commit-marks.ts";
+import { createFenceTables, metaTable } from "./core/meta-tables.ts";
 import { strictMode } from "./core/strictness.ts";
-import { executeDdl } from "./execute-ddl.ts";
+import { type DdlSession, executeDdl, prepareDdlSession } from "./execute-ddl.ts";
+import { Fence } from "./fence.ts";
+import { missingMetaSchema } from "./meta-schema.ts";
 import { isSkeinServer } from "./skein-server.ts";
-import { takeOverSource } from "./take-over.ts";
-import { isMissingTable, StatementFailure, UnknownOutcome } from "./target-errors.ts";
+import { codedTargetError, StatementFailure, UnknownOutcome } from "./target-errors.ts";
 
 export interface TargetConfig {
   readonly endpoint: MysqlEndpoint;
@@ -68,14 +62,8 @@ export interface TransactionOptions {
   readonly beforeCommit?: () => Promise<void>;
 }
 
-export interface DdlOptions {
+export interface DdlOptions extends DdlSession {
   readonly signal?: AbortSignal;
-  /** Default schema of the statement. */
-  readonly schema?: string;
-  /** Session settings for this statement: SQL assignments without SET, such as `TIMESTAMP = 1700000000`. */
-  readonly assignments?: readonly string[];
-  /** The source's own text, which may rely on implicit defaults of TIMESTAMP columns. */
-  readonly isVerbatim?: boolean;
   /**
    * Reports whether the statement took effect after its connection was lost and its session ended. If omitted, the statement is repeated
    * and its error shows whether the change already exists.
@@ -128,15 +116,11 @@ export interface Target extends AsyncDisposable {
   ensure(statements: readonly string[], signal?: AbortSignal): Promise<void>;
 }
 
-const schemaQuery = (schema: string) => `SELECT 1 FROM information_schema.SCHEMATA WHERE SCHEMA_NAME = ${textLiteral(schema)}`;
-
 export async function openTarget(world: World, config: TargetConfig, options: TargetOptions): Promise<Target> {
   const control = await openControl(world, config, options.signal);
   const target = new FencedTarget(world, config, options, control);
   try {
-    // In MySQL even CREATE DATABASE IF NOT EXISTS can wait for the transaction of a worker that has frozen.
-    const isNew = (await target.query(schemaQuery(config.metaSchema), options.signal)).rows.length === 0;
-    if (isNew) await target.ensure([createMetaSchema(config.metaSchema)], options.signal);
+    await target.ensure(await missingMetaSchema(target, config.metaSchema, options.signal), options.signal);
     await target.ensure(createFenceTables(config.metaSchema, config.task), options.signal);
     if (target.isTiDB) target.collations = new Set((await target.query("SHOW COLLATION", options.signal)).rows.map(([name]) => name ?? ""));
     target.isSkein = await isSkeinServer(target, options.signal);
@@ -147,25 +131,6 @@ export async function openTarget(world: World, config: TargetConfig, options: Ta
   return target;
 }
 
-/** Drops all that a task keeps in the target. */
-export async function removeMeta(
-  world: World,
-  endpoint: MysqlEndpoint,
-  task: { readonly name: string; readonly metaSchema: string },
-  signal?: AbortSignal,
-): Promise<void> {
-  try {
-    await using connection = await openConnection(world, endpoint, { mode: "bytes", ...(signal === undefined ? {} : { signal }) });
-    const schemas = await connection.query(schemaQuery(task.metaSchema), signal);
-    if (schemas.rows.length === 0) return;
-    for (const suffix of metaTableSuffixes) {
-      await connection.execute(`DROP TABLE IF EXISTS ${metaTable(task.metaSchema, task.name, suffix)}`, signal);
-    }
-  } catch (error) {
-    throw codedTargetError(error, "DROP TABLE of the checkpoints");
-  }
-}
-
 async function openControl(world: World, config: TargetConfig, signal: AbortSignal): Promise<Connection> {
   try {
     return await openConnection(world, config.endpoint, { mode: "bytes", signal });
@@ -174,20 +139,6 @@ async function openControl(world: World, config: TargetConfig, signal: AbortSign
     throw dmErrors.databaseDriver([], error);
   }
 }
-
-/** An error of the drivers in the product's form; coded ones and aborts pass. */
-export function codedTargetError(error: unknown, statement: string): unknown {
-  if (isCodedError(error)) return error;
-  if (error instanceof MysqlServerError) return dmErrors.databaseExecute([statementHead(statement)], error);
-  if (error instanceof MysqlConnectionError) return dmErrors.databaseDriver([], error);
-  return error;
-}
-
-/**
- * A key that MySQL adds on its own would collide with the source's later ones, and the source's foreign keys may refer to keys that are
- * not unique. With `old_alter_table`, DROP PARTITION moves rows instead of deleting them. Older servers lack some of these settings.
- */
-const offForDdl = ["sql_generate_invisible_primary_key", "restrict_fk_on_non_standard_key", "old_alter_table"];
 
 class FencedTarget implements Target {
   readonly serverVersion: string;
@@ -207,13 +158,7 @@ class FencedTarget implements Target {
   readonly #idle: Connection[] = [];
   readonly #open = new Set<Connection>();
   readonly #closed = new AbortController();
-  readonly #fence: string;
-  readonly #epochQuery: string;
-  readonly #lockQuery = (session: number) =>
-    `SELECT epoch FROM ${this.metaTable("fence_connection")} WHERE id = ${textLiteral(this.sourceId)} AND connection_id = ${session} FOR UPDATE`;
-  #epoch = 0;
-  #marks: CommitMarks;
-  #addressCheck: MarkCheck | null = null;
+  readonly #fence: Fence;
   #retryCount = 0;
   #lastRetry = "";
   #isUnreachable = false;
@@ -232,15 +177,23 @@ class FencedTarget implements Target {
     this.sourceId = config.sourceId;
     this.metaSchema = config.metaSchema;
     this.#places = new Semaphore(config.connectionsMax);
-    this.#fence = this.metaTable("fence");
-    this.#marks = this.#newMarks();
-    const where = `SELECT epoch, worker FROM ${this.#fence} WHERE id = ${textLiteral(config.sourceId)}`;
-    // TiDB takes no shared row locks: there each transaction locks the row of its own connection, which a take-over deletes.
-    this.#epochQuery = control.isTiDB ? where : `${where} LOCK IN SHARE MODE`;
+    this.#fence = new Fence(world, this.#control, {
+      endpoint: config.endpoint,
+      sourceId: config.sourceId,
+      worker: options.worker,
+      role: options.role,
+      isTiDB: control.isTiDB,
+      metaTable: (suffix) => this.metaTable(suffix),
+      ownSessions: () => new Set([...this.#open].map(({ id }) => id)),
+      mayRetry: (error) => this.#mayRetry(error),
+      onAnswer: () => {
+        this.#isUnreachable = false;
+      },
+    });
   }
 
   get epoch(): number {
-    return this.#epoch;
+    return this.#fence.epoch;
   }
   get retries(): Target["retries"] {
     return { count: this.#retryCount, last: this.#lastRetry, isUnreachable: this.#isUnreachable };
@@ -252,42 +205,25 @@ class FencedTarget implements Target {
 
   async takeOver(signal: AbortSignal = this.#options.signal): Promise<number> {
     try {
-      this.#epoch = await takeOverSource(
-        this.#world,
-        this.#control,
-        {
-          fence: this.#fence,
-          connections: this.metaTable("fence_connection"),
-          sourceId: this.sourceId,
-          worker: this.#options.worker,
-          role: this.#options.role,
-          epoch: this.#epoch,
-          ownSessions: () => new Set([...this.#open].map(({ id }) => id)),
-          lockQuery: this.#lockQuery,
-          mayRetry: (error) => this.#mayRetry(error),
-        },
-        signal,
-      );
+      await this.#fence.takeOver(signal);
     } catch (error) {
       signal.throwIfAborted();
       throw codedTargetError(error, "take-over of the source");
     }
-    this.#marks = this.#newMarks();
     // Connections from before this epoch are not registered under it, so they must not be used again.
     for (const connection of this.#idle.splice(0)) this.#drop(connection);
-    return this.#epoch;
+    return this.#fence.epoch;
   }
 
   async confirmCommits(signal: AbortSignal): Promise<void> {
-    await this.#control.run((control) => this.#checkMarks(control, signal), signal);
+    await this.#control.run((control) => this.#fence.checkMarks(control, signal), signal);
   }
 
   async confirmAddress(signal: AbortSignal): Promise<void> {
-    const check = this.#addressCheck;
-    this.#addressCheck = this.#marks.check();
+    const check = this.#fence.earlierCheck();
     if (check === null) return;
     await using fresh = await openControl(this.#world, this.#config, signal);
-    await this.#checkMarks(fresh, signal, check);
+    await this.#fence.checkMarks(fresh, signal, check);
   }
 
   query(sql: string, signal: AbortSignal = this.#options.signal): Promise<ResultSet> {
@@ -333,7 +269,7 @@ class FencedTarget implements Target {
     const run = async (connection: Connection, mark: CommitMark, signal: AbortSignal): Promise<ExecuteResult[]> => {
       const all = [...current, mark.statement];
       const [begun, ...settled] = await Promise.allSettled([
-        this.#begin(connection, signal),
+        this.#fence.begin(connection, signal),
         ...all.map((statement) => connection.execute(statement, signal)),
       ]);
       if (begun.status === "rejected") throw begun.reason;
@@ -355,7 +291,7 @@ class FencedTarget implements Target {
 
   async transactionWith<T>(body: (connection: Connection) => Promise<T>, options: TransactionOptions = {}): Promise<T> {
     const run = async (connection: Connection, mark: CommitMark, signal: AbortSignal): Promise<T> => {
-      await this.#begin(connection, signal);
+      await this.#fence.begin(connection, signal);
       const result = await body(connection);
       await connection.execute(mark.statement, signal);
       await this.#commit(connection, signal);
@@ -369,8 +305,8 @@ class FencedTarget implements Target {
     /** The session that was sent the statement. If a connection is lost before the mark is committed, the outcome is in doubt. */
     let unanswered: number | null = null;
     const run = async (holder: Connection, mark: CommitMark, signal: AbortSignal): Promise<boolean> => {
-      await this.#begin(holder, signal);
-      if (unanswered !== null) await this.#control.endSessions([unanswered], this.#lockQuery, signal);
+      await this.#fence.begin(holder, signal);
+      if (unanswered !== null) await this.#fence.endSession(unanswered, signal);
       const isDone = (unanswered !== null && (await options.hasRun?.(signal))) || (await execute(holder, signal));
       // A target that has this mark has the statement too.
       await holder.execute(mark.statement, signal);
@@ -382,17 +318,8 @@ class FencedTarget implements Target {
       await this.#world.faults.at("target:ddl-connect");
       const runner = await this.#connect("ddl", signal);
       try {
-        // A take-over that came before the runner was registered has not ended it. In TiDB it is found only by its lock, until the DDL commits.
-        if (this.isTiDB) await this.#begin(runner, signal);
-        else this.#checkEpoch(await holder.query(this.#epochQuery, signal));
-        // Members, defaults and comments are text, so the server needs their charset.
-        await runner.execute("SET NAMES utf8mb4", signal);
-        if (this.flavor === "mysql")
-          await Promise.all(offForDdl.map((name) => runner.execute(`SET SESSION ${name} = 0`, signal).catch(ignoreServerRefusal)));
-        if (options.isVerbatim !== true) await useExplicitTimestamps(runner, signal);
-        if (options.schema !== undefined && options.schema !== "") await runner.execute(`USE ${nameLiteral(options.schema)}`, signal);
-        const { assignments = [] } = options;
-        if (assignments.length > 0) await runner.execute(`SET SESSION ${assignments.join(", ")}`, signal);
+        await this.#fence.admitRunner(runner, holder, signal);
+        await prepareDdlSession(runner, options, signal);
         try {
           await this.#world.faults.at("target:ddl");
           await executeDdl(runner, sql, signal);
@@ -429,7 +356,7 @@ class FencedTarget implements Target {
   ): Promise<T> {
     const signal = AbortSignal.any([options.signal ?? this.#options.signal, this.#closed.signal]);
     using _place = await this.#places.acquire(signal);
-    using mark = this.#marks.next();
+    using mark = this.#fence.nextMark();
     const backoff = this.#newBackoff();
     for (let tries = 1; ; tries++) {
       let connection: Connection | undefined;
@@ -466,7 +393,7 @@ class FencedTarget implements Target {
     const backoff = this.#newBackoff();
     for (let tries = 1; ; tries++) {
       try {
-        await this.#control.endSessions([lost.session], this.#lockQuery, signal);
+        await this.#fence.endSession(lost.session, signal);
         return await this.#control.run(wasApplied, signal);
       } catch (error) {
         signal.throwIfAborted();
@@ -521,40 +448,6 @@ class FencedTarget implements Target {
     await this.#world.faults.at("target:committed");
   }
 
-  /** Sends its statements before it first waits, so that the caller's can follow in the same round trip. */
-  async #begin(connection: Connection, signal: AbortSignal): Promise<void> {
-    const [, registered, epoch] = await Promise.all([
-      connection.execute("BEGIN", signal),
-      this.isTiDB ? connection.query(this.#lockQuery(connection.id), signal) : null,
-      connection.query(this.#epochQuery, signal),
-      this.#checkMarks(connection, signal),
-    ]);
-    this.#checkEpoch(epoch);
-    // The epoch may be that of a snapshot from before the take-over. The next connection sees the present one.
-    if (registered?.rows.length === 0)
-      throw new MysqlConnectionError("CLOSED", this.#config.endpoint, "a take-over has dismissed the connection");
-  }
-
-  async #checkMarks(connection: Connection, signal: AbortSignal, check = this.#marks.check()): Promise<void> {
-    const { rows } = await connection.query(check.sql, signal).catch((error: unknown) => {
-      if (isMissingTable(error)) return { rows: [] };
-      throw error;
-    });
-    this.#isUnreachable = false;
-    if (check.isLost(rows)) throw dmErrors.commitsLost([]);
-  }
-
-  #newMarks(): CommitMarks {
-    return new CommitMarks(this.metaTable("commit_mark"), this.sourceId, this.#epoch);
-  }
-
-  #checkEpoch({ rows }: ResultSet): void {
-    const current = Number(rows[0]?.[0] ?? 0);
-    if (this.#epoch === 0 || current !== this.#epoch) {
-      throw dmErrors.fenced([this.sourceId, this.#epoch, String(current), textOf(rows[0]?.[1] ?? "")]);
-    }
-  }
-
   #drop(connection: Connection): void {
     this.#open.delete(connection);
     connection.destroy();
@@ -595,14 +488,7 @@ class FencedTarget implements Target {
       // It would turn a long list of rows into a join, which may search a poor index once for each. Older versions lack the setting.
       if (this.flavor === "mariadb")
         await connection.execute("SET SESSION in_predicate_conversion_threshold = 0", signal).catch(ignoreServerRefusal);
-      await this.#control.run(
-        (control) =>
-          control.execute(
-            `REPLACE INTO ${this.metaTable("fence_connection")} (id, connection_id, epoch) VALUES (${textLiteral(this.sourceId)}, ${connection.id}, ${this.#epoch})`,
-            signal,
-          ),
-        signal,
-      );
+      await this.#fence.register(connection, signal);
       return connection;
     } catch (error) {
       this.#drop(connection);

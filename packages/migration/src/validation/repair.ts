@@ -13,7 +13,7 @@ import { drain, openTaskComparison, type RunningTask, serversOf, settle } from "
 import { dmErrors } from "../errors.ts";
 import { lenientMode, strictMode } from "../target/core/strictness.ts";
 import { presentWarnings } from "../target/row-warning-store.ts";
-import { codedTargetError } from "../target/target.ts";
+import { codedTargetError } from "../target/target-errors.ts";
 import { repairStatements } from "./core/repair-statements.ts";
 import { listErrors, operateErrors, reopenRow } from "./error-rows.ts";
 

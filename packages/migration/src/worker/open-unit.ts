@@ -11,7 +11,7 @@ import { openReplication } from "../live/replication.ts";
 import { Supervisor } from "../live/supervisor.ts";
 import { hasStartPosition } from "../sync/start-point.ts";
 import { createSyncUnit } from "../sync/sync-unit.ts";
-import { codedTargetError } from "../target/target.ts";
+import { codedTargetError } from "../target/target-errors.ts";
 import type { Unit } from "../unit.ts";
 import type { StepKind } from "./core/subtask.ts";
 import type { FirstStep, OpenUnit, SyncControl, UnitContext } from "./unit-context.ts";

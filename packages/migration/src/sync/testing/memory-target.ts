@@ -4,8 +4,8 @@
  */
 import { type Connection, type ExecuteResult, MysqlServerError, type ResultSet } from "@skein/mysql";
 import { dmErrors } from "../../errors.ts";
-import { codedTargetError, type Target, type TransactionOptions } from "../../target/target.ts";
-import { StatementFailure } from "../../target/target-errors.ts";
+import type { Target, TransactionOptions } from "../../target/target.ts";
+import { codedTargetError, StatementFailure } from "../../target/target-errors.ts";
 
 type MemoryRow = Readonly<Record<string, string>>;
 
