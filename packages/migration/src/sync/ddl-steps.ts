@@ -64,7 +64,7 @@ export class DdlSteps {
   #next = 0;
   #skipped: number[] = [];
 
-  constructor(waiter: JobWaiter, makeWay: MakeWay) {
+  constructor(waiter: JobWaiter & { readonly target: Target }, makeWay: MakeWay) {
     const { target } = waiter;
     this.#waiter = waiter;
     this.#makeWay = makeWay;
@@ -124,7 +124,9 @@ export class DdlSteps {
       if (isNew) return "ran";
     } catch (error) {
       const refusal = refusalIn(error);
-      if (refusal !== null && classifyTargetErrno(refusal.errno) !== "lost" && !(await hasRun(signal))) await save({});
+      // A refused statement has left no job to wait for.
+      const isRefused = refusal !== null && classifyTargetErrno(refusal.errno) !== "lost";
+      if (isRefused && (step.isRepeatable || !differs(before, await this.#look(step, signal)))) await save({});
       throw error;
     }
     await save({});

@@ -1,5 +1,6 @@
 /** In TiDB a schema change is a job that outlives its session. Until it ends, a table looks as if the statement had never been sent. */
 import type { Logger, World } from "@skein/base";
+import { dmErrors } from "../errors.ts";
 import { textLiteral } from "./core/meta-tables.ts";
 import type { Target } from "./target.ts";
 import { isMissingTable, refusalIn } from "./target-errors.ts";
@@ -7,13 +8,15 @@ import { isMissingTable, refusalIn } from "./target-errors.ts";
 export interface JobWaiter {
   readonly clock: Pick<World["clock"], "sleep">;
   readonly log: Logger;
-  readonly target: Target;
+  readonly target: Pick<Target, "isTiDB" | "query">;
 }
 
 const pollMs = 200;
+const waitMinutesMax = 10;
+const pollsMax = (waitMinutesMax * 60_000) / pollMs;
 const unknownSystemTable = 1109;
 
-/** Takes as long as the statement would have. */
+/** A job that takes long pauses the task, so that the status names it. The task resumes by itself and waits again. */
 export async function untilJobsEnd(
   { clock, log, target }: JobWaiter,
   tables: readonly { readonly schema: string; readonly name: string }[],
@@ -26,9 +29,14 @@ export async function untilJobsEnd(
   );
   const sql = `SELECT 1 FROM information_schema.DDL_JOBS
     WHERE STATE NOT IN ('synced', 'cancelled', 'rollback done') AND (${named.join(" OR ")}) LIMIT 1`;
+  const names = tables.map(({ name }) => name).join();
   try {
     for (let polls = 0; (await target.query(sql, signal)).rows.length > 0; polls++) {
-      if (polls === 0) log.info("waiting for a DDL job of the target", { tables: tables.map(({ name }) => name).join() });
+      if (polls === 0) log.info("waiting for a DDL job of the target", { tables: names });
+      if (polls === pollsMax) {
+        const problem = `a DDL job of the target on ${names} has not ended within ${waitMinutesMax} minutes; see ADMIN SHOW DDL JOBS there`;
+        throw dmErrors.databaseDriver([], new Error(problem));
+      }
       await clock.sleep(pollMs, signal);
     }
   } catch (error) {
