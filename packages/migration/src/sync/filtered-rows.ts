@@ -7,6 +7,7 @@ import {
   type StatementOutline,
   schemaOfName,
   splitStatement,
+  sqlModeNames,
   statementRenames,
   statementTables,
 } from "@skein/mysql";
@@ -94,8 +95,7 @@ export async function refuseAlterOfFilteredRows(
   }
 }
 
-/** Both families have them at these bits. */
-const strictTransTables = 1n << 21n;
+/** Both families have it at this bit. */
 const strictAllTables = 1n << 22n;
 
 /** A lenient ALTER that narrows a column would cut or replace the values of rows that only the target has, so there it runs in strict mode. */
@@ -107,8 +107,8 @@ export async function strictForKeptRows(
   signal: AbortSignal,
 ): Promise<QueryEvent> {
   const sqlMode = event.sqlMode ?? 0n;
-  if ((sqlMode & (strictTransTables | strictAllTables)) !== 0n || !tables.isWanted(schema, name) || !mayHaveKeptRows(schema, name))
-    return event;
+  const isStrict = sqlModeNames(sqlMode, flavor).some((mode) => mode.startsWith("STRICT_"));
+  if (isStrict || !tables.isWanted(schema, name) || !mayHaveKeptRows(schema, name)) return event;
   const route = router.route(schema, name);
   const there = await tables.presentTargetDefinition(route.schema, route.table, signal).catch(nullWhenClosed);
   const conversions = (statements() ?? [])

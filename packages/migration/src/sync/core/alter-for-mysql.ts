@@ -18,10 +18,7 @@ import { withRenamedDependents } from "./renamed-dependents.ts";
 type Change = AlterTable["changes"][number];
 
 export function alterForMysql(statement: AlterTable, table: AlteredTable): AlterTable {
-  const changes = statement.changes.flatMap((change) => [
-    ...checkChanges(change, table),
-    ...withShortKey(withWholeColumn(withNullDefault(change, table.after), table.target), table.after),
-  ]);
+  const changes = commonChanges(statement, table).flatMap((change) => withShortKey(change, table.after));
   const fitted = mysqlCheckFitter(table.target);
   const withCondition = (change: Change): Change => (change.kind === "addCheck" ? { ...change, check: fitted(change.check) } : change);
   const all = [...changes.flatMap(withChecksApart).map(withCondition), ...refittedKeys(statement, table)];
@@ -30,11 +27,11 @@ export function alterForMysql(statement: AlterTable, table: AlteredTable): Alter
 
 /** TiDB has MySQL's checks and defaults, but no keys on hashes. */
 export function alterForTidb(statement: AlterTable, table: AlteredTable): AlterTable {
-  const changes = statement.changes.flatMap((change) => [
-    ...checkChanges(change, table),
-    withWholeColumn(withNullDefault(change, table.after), table.target),
-  ]);
-  return withRenamedDependents({ ...statement, changes }, table.target);
+  return withRenamedDependents({ ...statement, changes: commonChanges(statement, table) }, table.target);
+}
+
+function commonChanges({ changes }: AlterTable, table: AlteredTable): Change[] {
+  return changes.flatMap((change) => [...checkChanges(change, table), withWholeColumn(withNullDefault(change, table.after), table.target)]);
 }
 
 /** Whether a key needs a hash or a prefix, and which hash, depends on its columns. It is replaced when they change. */
