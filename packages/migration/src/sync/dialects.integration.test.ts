@@ -428,8 +428,9 @@ test("an empty default that MySQL ignores does not reach the target", async () =
   for (const target of [mariadb10, mysql9]) expect(await reportedDifferences(mysql8, target, { copied, logged })).toEqual([]);
 });
 
-test("MariaDB's sequences, JSON and newest collations are reported for MySQL", async () => {
-  const copied = "CREATE SEQUENCE early; CREATE TABLE t (j JSON, s VARCHAR(9)) COLLATE utf8mb4_uca1400_ai_ci";
+test("MariaDB's sequences, comments on databases, JSON and newest collations are reported for MySQL", async () => {
+  const copied = `ALTER DATABASE d COMMENT 'shop'; CREATE SEQUENCE early;
+    CREATE TABLE t (j JSON, s VARCHAR(9)) COLLATE utf8mb4_uca1400_ai_ci`;
   const config = await prepare(mariadb11, mysql9, { copied, logged: "CREATE SEQUENCE late" });
   expect((await doubtsOf(config)).map(({ code, detail }) => `${code} ${/`d`.`(\w+)`/.exec(detail)?.[1]}`)).toEqual([
     "26143 early",
@@ -438,6 +439,7 @@ test("MariaDB's sequences, JSON and newest collations are reported for MySQL", a
   ]);
   const report = JSON.stringify((await checkTask(world, [{ ...config, mode: "all", name: "fresh" }])).report);
   expect(report).toContain("sequence `d`.`early` is not migrated");
+  expect(report).toContain("`d` differently: the comment of the schema is left out");
   expect(report).toContain("utf8mb4_uca1400_ai_ci gets utf8mb4_0900_ai_ci");
 });
 
