@@ -4,9 +4,8 @@
  */
 import type { TableDefinition } from "@skein/mysql";
 import { commentVersion } from "../sync/server-defaults.ts";
-import { lenientMode } from "../target/core/strictness.ts";
 import type { Target } from "../target/target.ts";
-import type { TargetTablePlace } from "./structures.ts";
+import { asInSource, type TargetTablePlace } from "./structures.ts";
 
 /** The first release that may have the fault. */
 const faultySince = 80_100;
@@ -18,5 +17,5 @@ export async function rebuildFullText(target: Target, place: TargetTablePlace, o
     place.definition.indexes.filter(({ kind }) => kinds.includes(kind)).length;
   const keysMin = place.isNew && !otherWriters ? 2 : 1;
   if (count("fulltext") === 0 || count("primary", "unique") < keysMin) return;
-  await target.ddl(`ALTER TABLE ${place.name} FORCE`, { signal, assignments: [`sql_mode = '${lenientMode}'`] });
+  await target.ddl(`ALTER TABLE ${place.name} FORCE`, { signal, assignments: asInSource });
 }

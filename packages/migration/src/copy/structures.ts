@@ -63,7 +63,7 @@ export interface StructureSource {
 const unknownThere: ReadonlySet<number> = new Set([1064, 1115, 1235, 1273, 1286, 1911, 4161]);
 const tableExists = 1050;
 /** For changes that convert no value. A strict mode would refuse rows and defaults that the source has accepted. */
-const asInSource = [`sql_mode = '${lenientMode}'`];
+export const asInSource = [`sql_mode = '${lenientMode}'`];
 /** MariaDB that lets rows of versioned tables bring their own time. */
 const historySince = 101_100;
 

@@ -18,6 +18,7 @@ const beginTriesMax = 100;
 
 /** Watermark, structure and target table; then it is read in chunks. */
 export async function beginTable(run: CopyRun, table: CopyTable, link: SourceLink, signal: AbortSignal): Promise<void> {
+  await run.world.faults.at("copy:begin");
   const { schema, table: name } = table;
   const connection = await link.get();
   const read = () => sourceWork(() => readDefinition(connection, schema, name, signal), signal);

@@ -391,19 +391,23 @@ test("a structure that is taken from the source comes with a warning while an AL
   expect(await update()).toMatch(/^warning: .*use --from-target/);
 });
 
-test("a row stays in a full-text index although a short-lived one has borrowed its unique value", async () => {
-  const copied = `CREATE TABLE t (id INT AUTO_INCREMENT PRIMARY KEY, slug CHAR(9) UNIQUE, body TEXT, FULLTEXT (body));
+test.each(["MariaDB", "MySQL"])(
+  "a row stays in a full-text index of %s although a short-lived one has borrowed its unique value",
+  async (family) => {
+    const target = family === "MySQL" ? mysql8 : other;
+    const copied = `CREATE TABLE t (id INT AUTO_INCREMENT PRIMARY KEY, slug CHAR(9) UNIQUE, body TEXT, FULLTEXT (body));
     INSERT t VALUES (1, 'home', 'apple')`;
-  const logged = `BEGIN; UPDATE t SET slug = 'old'; INSERT t VALUES (2, 'home', 'draft'); DELETE FROM t WHERE id = 2;
+    const logged = `BEGIN; UPDATE t SET slug = 'old'; INSERT t VALUES (2, 'home', 'draft'); DELETE FROM t WHERE id = 2;
     UPDATE t SET slug = 'home'; COMMIT`;
-  const usual = await prepare(mariadb, other, { copied, logged });
-  await catchUp({ ...usual, syncer: { ...usual.syncer, safeModeDurationMs: 0 } });
-  await other.sql("INSERT d.t VALUES (NULL, 'next', 'apple')");
-  expect(await other.sql("SELECT id FROM d.t WHERE MATCH (body) AGAINST ('apple' IN BOOLEAN MODE) ORDER BY id")).toEqual([
-    { id: "1" },
-    { id: "3" },
-  ]);
-});
+    const usual = await prepare(mariadb, target, { copied, logged });
+    await catchUp({ ...usual, syncer: { ...usual.syncer, safeModeDurationMs: 0 } });
+    await target.sql("INSERT d.t VALUES (NULL, 'next', 'apple')");
+    expect(await target.sql("SELECT id FROM d.t WHERE MATCH (body) AGAINST ('apple' IN BOOLEAN MODE) ORDER BY id")).toEqual([
+      { id: "1" },
+      { id: "3" },
+    ]);
+  },
+);
 
 test("a shard that was taken out of the task keeps its rows when another is truncated", async () => {
   const usual = await prepare(mariadb, other, {
@@ -438,6 +442,26 @@ test("it also has all rows of a copy or a load that meets an existing one", asyn
   expect(await found("apple")).toBe(3);
 });
 
+test("and those of merged tables whose last one is dropped before it is read", async () => {
+  const prepared = `${searched}; DELETE FROM t WHERE id < 3`;
+  await prepare(mariadb, mysql, { prepared, copied: "DO 0", logged: `${searched}; CREATE TABLE t2 LIKE t` });
+  await mysql.sql("DROP DATABASE dm_meta");
+  const extracts = { extractTable: null, extractSchema: null, extractSource: null };
+  const routes = [{ schemaPattern: "d", tablePattern: "t*", targetSchema: "d", targetTable: "t", ...extracts }];
+  const finished = () => mysql.sql("SELECT 1 FROM dm_meta.task_copy_table WHERE cp_table = 't' AND state = 'finished'");
+  let begun = 0;
+  const at = async (point: string) => {
+    if (point !== "copy:begin" || ++begun !== 2) return;
+    await expect.poll(finished, { timeout: 30_000 }).toHaveLength(1);
+    await mariadb.sql("DROP TABLE d.t2");
+  };
+  const usual = testSubtask(mariadb, mysql, { mode: "all" });
+  const config = { ...usual, routes, loader: { ...usual.loader, onDuplicateLogical: "ignore" as const } };
+  await using copy = createCopyUnit(nodeWorld({ faults: { at } }), config, { worker: "w1" });
+  await copy.run(never);
+  expect([begun, await found("apple")]).toEqual([2, 3]);
+});
+
 test("a short-lived row raises its counter in a batch that also writes to Aria", async () => {
   const copied = "CREATE TABLE log (v INT) ENGINE Aria; CREATE TABLE t (id INT AUTO_INCREMENT PRIMARY KEY)";
   const usual = await prepare(mariadb, other, { copied, logged: "INSERT log VALUES (1); INSERT t VALUES (NULL); DELETE FROM t" });
@@ -461,10 +485,15 @@ test("a copy of locked tables ends although FLUSH TABLES waits for its lock", as
 });
 
 test.each([
-  ["SET timestamp = UNIX_TIMESTAMP() - 5", "31"],
-  ["DO 0", "11"],
-])("after %s, an older state of a sequence leaves %s", async (clock, next) => {
-  const logged = `DO SETVAL(s, 20); DO NEXTVAL(s); ${clock}; INSERT s VALUES (11, 1, 99999, 1, 1, 10, 0, 0)`;
+  { later: -5, state: "11, 1, 99999", next: "31" },
+  { later: 1, state: "11, 1, 99999", next: "11" },
+  { later: 0, state: "11, 1, 99999", next: "31" },
+  { later: 0, state: "15, 1, 99999", next: "15" },
+  { later: 0, state: "1, 1, 99999", next: "1" },
+  { later: 0, state: "11, 1, 500", next: "11" },
+])("a sequence's older state $state, logged by a statement that began $later s later, leaves $next", async ({ later, state, next }) => {
+  const refills = "SET timestamp = UNIX_TIMESTAMP(); DO SETVAL(s, 20); DO NEXTVAL(s)";
+  const logged = `${refills}; SET timestamp = @@timestamp + ${later}; INSERT s VALUES (${state}, 1, 1, 10, 0, 0)`;
   await catchUp(await prepare(mariadb, other, { copied: "CREATE SEQUENCE s CACHE 10 MAXVALUE 99999", logged }));
   expect(await other.sql("SELECT next_not_cached_value n FROM d.s")).toEqual([{ n: next }]);
 });

@@ -6,26 +6,50 @@ interface State {
   readonly cycles: bigint;
   /** The next value, negated if the sequence counts down. */
   readonly progress: bigint;
+  /** How far a refill moves it. */
+  readonly step: bigint;
+  /** Bounds, start, increment, cache and cycling, which no refill changes. */
+  readonly settings: string;
+  readonly isAtStart: boolean;
+  /** When its statement began. */
   readonly seconds: number;
 }
-
-const nextColumn = 0;
-const incrementColumn = 4;
-const cyclesColumn = 7;
 
 export class SequenceStates {
   /** A schema change, which may restart the sequence, brings another plan. */
   readonly #latest = new WeakMap<TablePlan, State>();
 
-  /** `seconds`: when its statement began. An INSERT may set a sequence back on purpose, but it begins after the states that it replaces. */
   isOvertaken(plan: TablePlan, row: Row, seconds: number): boolean {
-    const [next, increment, cycles] = [row[nextColumn], row[incrementColumn], row[cyclesColumn]];
-    if (next == null || increment == null || cycles == null) return false;
-    const state = { cycles: BigInt(cycles), progress: BigInt(increment) < 0n ? -BigInt(next) : BigInt(next), seconds };
-    const latest = this.#latest.get(plan) ?? state;
-    const isBehind = state.cycles < latest.cycles || (state.cycles === latest.cycles && state.progress < latest.progress);
-    if (isBehind && seconds < latest.seconds) return true;
+    const state = stateOf(row, seconds);
+    if (state === null) return false;
+    const latest = this.#latest.get(plan);
+    if (latest !== undefined && isLate(state, latest)) return true;
     this.#latest.set(plan, state);
     return false;
   }
+}
+
+function stateOf(row: Row, seconds: number): State | null {
+  const [next, , , start, increment, cache, , cycles] = row;
+  if (next == null || increment == null || cache == null || cycles == null) return null;
+  const sign = BigInt(increment) < 0n ? -1n : 1n;
+  return {
+    cycles: BigInt(cycles),
+    progress: sign * BigInt(next),
+    step: sign * (BigInt(increment) || 1n) * (BigInt(cache) || 1n),
+    settings: row.slice(1, 7).join(),
+    isAtStart: next === start,
+    seconds,
+  };
+}
+
+/**
+ * An INSERT may set a sequence back on purpose, but it begins after the states that it replaces. Within one second only the values tell
+ * it from a refill. If they could be a refill's, the target stays ahead, which skips numbers but repeats none.
+ */
+function isLate(state: State, latest: State): boolean {
+  const isBehind = state.cycles < latest.cycles || (state.cycles === latest.cycles && state.progress < latest.progress);
+  if (!isBehind || state.seconds !== latest.seconds) return isBehind && state.seconds < latest.seconds;
+  const isOnStep = state.cycles < latest.cycles || (latest.progress - state.progress) % state.step === 0n;
+  return state.settings === latest.settings && !state.isAtStart && isOnStep;
 }

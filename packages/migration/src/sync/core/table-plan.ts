@@ -211,11 +211,10 @@ export function planTable(
   );
   const keyColumns = key === undefined ? null : (key.parts as number[]);
   const counterIndex = columns.find((_, at) => targetOf[at]?.autoIncrement === true)?.sourceIndex ?? -1;
-  // After a rollback to a savepoint, MariaDB may leave a restored row out of a full-text index.
+  // After a rollback to a savepoint, InnoDB may leave a restored row out of a full-text index.
   const hasFullText = target.indexes.some(({ kind }) => kind === "fulltext");
-  const losesWords = dialect === "mariadb" && hasFullText;
   // Without REPLACE, a short-lived row can advance the counter only at its own time, when no other row is in its way.
-  const keepsOrder = role !== "none" || (counterIndex >= 0 && (hasPeriodKey || ((keepsRowStart || losesWords) && uniques.length > 1)));
+  const keepsOrder = role !== "none" || (counterIndex >= 0 && (hasPeriodKey || ((keepsRowStart || hasFullText) && uniques.length > 1)));
   const mayBeDeletedTwice = [...source.foreignKeys, ...target.foreignKeys].some(({ onDelete }) => onDelete?.toUpperCase() === "CASCADE");
   const isWhole = isRewritable(target, position);
   return {
@@ -254,7 +253,7 @@ export function planTable(
     counterIndex,
     hasLooseCounter: counterIndex >= 0 && keyColumns?.every((at) => columns[at]?.sourceIndex !== counterIndex) === true,
     isTransactional: !ignoresSnapshots(target),
-    hasSavepoints: dialect !== "tidb" && target.engine?.toLowerCase() === "innodb" && !losesWords,
+    hasSavepoints: dialect !== "tidb" && target.engine?.toLowerCase() === "innodb" && !hasFullText,
     refusesSavepoints: target.engine?.toLowerCase() === "aria",
     overwritesSingly: dialect === "mysql" && hasFullText,
     plainInserts: hasPeriodKey || keepsRowStart || isSequence,
