@@ -91,6 +91,7 @@ export class Applier {
   readonly #options: ApplierOptions;
   #changes = new NetChanges();
   #bytes = 0;
+  #hasWords = false;
   #place: BatchPlace;
   #boundary: Position | null = null;
   /** Changes were taken in since the last boundary. */
@@ -139,6 +140,10 @@ export class Applier {
   get isPartial(): boolean {
     return this.#isPartial;
   }
+  /** Whether the batch that is being built writes to a table with a full-text index. */
+  get hasWords(): boolean {
+    return this.#hasWords;
+  }
   get isIdle(): boolean {
     return this.#inFlight === null;
   }
@@ -152,7 +157,7 @@ export class Applier {
 
   addRows(action: "insert" | "update" | "delete", plan: TablePlan, rows: readonly Row[], facts: RowFacts): void {
     const changes = this.#changes;
-    this.#note(facts);
+    this.#note(plan, facts);
     switch (action) {
       case "insert":
         for (const row of rows) changes.insert(plan, row, facts.isSafe);
@@ -168,11 +173,12 @@ export class Applier {
 
   /** For row images that lack columns. */
   addPartialRows(plan: TablePlan, changes: readonly PartialChange[], facts: RowFacts): void {
-    this.#note(facts);
+    this.#note(plan, facts);
     for (const change of changes) this.#changes.addPartial(plan, change, facts.isSafe);
   }
 
-  #note({ committedMs, sizeBytes }: RowFacts): void {
+  #note({ hasFullText }: TablePlan, { committedMs, sizeBytes }: RowFacts): void {
+    this.#hasWords ||= hasFullText;
     this.#isPartial = true;
     this.#oldestMs ??= committedMs;
     this.#bytes += sizeBytes;
@@ -194,6 +200,7 @@ export class Applier {
   /** Waits for the previous batch, then starts this one without waiting for it. */
   async dispatch(): Promise<void> {
     await this.#finishInFlight();
+    this.#hasWords = false;
     if (this.#changes.isEmpty) {
       this.#settleBoundary();
       return;

@@ -434,6 +434,26 @@ test.each([false, true])("a full-text index of MySQL 9 follows every update of a
   expect([await found("apple"), await found("cherry")]).toEqual([0, 3]);
 });
 
+test.each([
+  ["a partial image", "SET binlog_row_image = MINIMAL; UPDATE t SET body = 'cherry' WHERE id = 3; UPDATE t SET id = 0 WHERE id = 3", ""],
+  [
+    "a parent",
+    "INSERT t VALUES (4, 'cherry'); UPDATE t SET id = 0 WHERE id = 4",
+    "CREATE TABLE c (t INT, FOREIGN KEY (t) REFERENCES t (id) ON DELETE CASCADE)",
+  ],
+  [
+    "a cascade",
+    "UPDATE t SET body = 'cherry' WHERE id = 3; UPDATE p SET id = 0 WHERE id = 3",
+    "CREATE TABLE p (PRIMARY KEY (id)) SELECT id FROM t; ALTER TABLE t ADD FOREIGN KEY (id) REFERENCES p (id) ON UPDATE CASCADE",
+  ],
+])("it has the new text of a row whose key changes next, in %s", async (_name, logged, more) => {
+  for (const target of [mysql, mysql8, other]) {
+    const usual = await prepare(mariadb, target, { copied: `${searched}; ${more || "DO 0"}`, logged: `BEGIN; ${logged}; COMMIT` });
+    await catchUp({ ...usual, syncer: { ...usual.syncer, safeModeDurationMs: 0 } });
+    expect(await target.sql("SELECT id FROM d.t WHERE MATCH (body) AGAINST ('cherry' IN BOOLEAN MODE)")).toHaveLength(1);
+  }
+});
+
 test("it also has all rows of a copy or a load that meets an existing one", async () => {
   const prepared = "CREATE TABLE t (id INT PRIMARY KEY, body TEXT, FULLTEXT (body)); INSERT t VALUES (3, 'old')";
   await prepare(mariadb, mysql, { prepared, copied: searched, logged: "DO 0" });

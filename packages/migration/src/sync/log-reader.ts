@@ -15,6 +15,7 @@ import type { Applier } from "./applier.ts";
 import { BatchDelay, delayMsMax } from "./core/batch-delay.ts";
 import { ChangeCounts } from "./core/change-counts.ts";
 import type { EventPlace, LogOrder } from "./core/log-order.ts";
+import { mayMoveWords } from "./core/moved-words.ts";
 import type { Operators } from "./core/operators.ts";
 import { hasOwnColumns, orderedUpdates } from "./core/own-columns.ts";
 import { guardedFilter, lacksComputedColumn, mayHideReplace, partialChanges, withDefaults } from "./core/partial-rows.ts";
@@ -415,6 +416,8 @@ export class LogReader {
       lacksComputedColumn(rows.plan, event) ||
       (rows.filter !== null && lacksComputedColumn(rows.filter, event));
     let changes = isPartial ? withDefaults(rows.plan, event, rows.decoder.decodePartial(event)) : rows.decoder.decode(event);
+    if (action === "update" && applier.hasWords && mayMoveWords(rows.plan, changes))
+      return applier.dispatch().then(() => this.#changeRows(event, number, transaction, at, state) ?? undefined);
     const { sourceKey } = rows.plan;
     if (isPartial && mayHideReplace(rows.plan, event))
       this.#options.definitions?.warn(sourceKey, () => dmErrors.hiddenReplace([quoteTable(event.table.schema, event.table.table)]));

@@ -97,6 +97,7 @@ export interface TablePlan {
   readonly hasSavepoints: boolean;
   /** A transaction that has changed it cannot set any savepoint. */
   readonly refusesSavepoints: boolean;
+  readonly hasFullText: boolean;
   /** If a statement meets a duplicate key, MySQL 9 leaves its earlier rows out of a full-text index. */
   readonly overwritesSingly: boolean;
   /** The target takes rows of this table by INSERT only: neither REPLACE nor ON DUPLICATE KEY UPDATE works on it. */
@@ -255,6 +256,7 @@ export function planTable(
     isTransactional: !ignoresSnapshots(target),
     hasSavepoints: dialect !== "tidb" && target.engine?.toLowerCase() === "innodb" && !hasFullText,
     refusesSavepoints: target.engine?.toLowerCase() === "aria",
+    hasFullText,
     overwritesSingly: dialect === "mysql" && hasFullText,
     plainInserts: hasPeriodKey || keepsRowStart || isSequence,
     hasStricterKey: hasStricterKey(source, target, dialect),
