@@ -303,8 +303,8 @@ export class Applier {
     const { guard, signal, world } = this.#options;
     const [only] = lanes;
     // With one lane, the checkpoint commits with the rows, so they are applied exactly once (SPEC.md S6). This includes a batch that
-    // completes a partly applied transaction.
-    if (lanes.length === 1 && only !== undefined && batch.boundary !== null && !batch.isPartial) {
+    // completes a partly applied transaction. Rows that no rollback takes back need a horizon instead.
+    if (lanes.length === 1 && only?.isTransactional === true && batch.boundary !== null && !batch.isPartial) {
       return await this.#applyWithCheckpoint(only, batch.boundary);
     }
     if (!guard.mayApply(batch.place) || this.#isOlderThan(Math.min(busyFlushMsMax, this.#options.flushIntervalMs)))

@@ -445,6 +445,7 @@ export class LogReader {
       isEmpty = false;
       if (mayBeCopied) doubts?.replayed(plan, run.action);
       else if (mayBeApplied) doubts?.overlapped(plan, run.action);
+      else if (guard.isReplay) doubts?.interrupted(plan, isPartial);
       progress.rows += run.action === "update" ? kept.length / 2 : kept.length;
       if (isPartial) {
         applier.addPartialRows(plan, partialChanges(plan, run.action, kept, { omittedColumns: event.omittedColumns, mayBeApplied }), facts);

@@ -67,6 +67,12 @@ export class RowDoubts {
     this.#mayBeRepeated(plan, action, "the target may have had a change before the task started in safe mode");
   }
 
+  /** An earlier run may have been interrupted in this change. Safe mode repairs only whole rows with a key. */
+  interrupted(plan: TablePlan, isPartial: boolean): void {
+    if (plan.isTransactional || plan.isSequence || (plan.key !== null && !isPartial)) return;
+    this.#untilCompared(plan, "the task was interrupted, and without transactions a change may be applied twice");
+  }
+
   /** A change is left out because it precedes the table's copy. */
   skipped(schema: string, table: string): void {
     const definition = this.#options.copy?.table(schema, table)?.definition;

@@ -13,8 +13,9 @@ export async function runLane(
   target: Target,
   lane: Lane,
   checkpoint: readonly ByteString[],
-  options: TransactionOptions,
+  given: TransactionOptions,
 ): Promise<TablePlan[][]> {
+  const options = { ...given, outlastsRollback: !lane.isTransactional };
   let misses: TablePlan[][] = [];
   if (lane.removals.length === 0) {
     const onResults: TransactionOptions["onResults"] = (results) => {

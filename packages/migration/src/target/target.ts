@@ -56,6 +56,8 @@ export interface TransactionOptions {
   readonly wasApplied?: (connection: Connection) => Promise<boolean>;
   /** Statements that may run again after an unknown outcome (the safe mode form). */
   readonly repeat?: () => readonly string[];
+  /** Some of its tables have no transactions, so once it has begun, only `repeat` may be tried again. */
+  readonly outlastsRollback?: boolean;
   /** For `transaction`: gets the answers to the statements before the commit, whose own may be lost. Not called for those of `repeat`. */
   readonly onResults?: (results: readonly ExecuteResult[]) => void;
   /** For `transaction`: runs after the statements, and rolls them back by throwing. */
@@ -380,6 +382,10 @@ class FencedTarget implements Target {
         }
         const statement = error instanceof StatementFailure ? error.statement : subject;
         const cause: unknown = error instanceof StatementFailure || error instanceof UnknownOutcome ? error.cause : error;
+        if (options.outlastsRollback === true && connection !== undefined && !repeat()) {
+          signal.throwIfAborted();
+          throw codedTargetError(cause, statement);
+        }
         await this.#waitForRetry(cause, tries, backoff, signal, statement);
       }
     }

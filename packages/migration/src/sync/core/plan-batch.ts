@@ -41,6 +41,8 @@ export interface Lane {
   /** Source tables whose changes in this lane are right only when they run once; without any the lane may be repeated. */
   readonly onceTables: readonly SourceTable[];
   readonly rowCount: number;
+  /** A rollback undoes all of it. */
+  readonly isTransactional: boolean;
   /** Tables of the target, quoted, that may refuse a row because their key is stricter than the source's. */
   readonly stricterTables: readonly ByteString[];
 }
@@ -123,6 +125,7 @@ class PlannedLane implements Lane {
   readonly #limits: BatchLimits;
   readonly onceTables: readonly SourceTable[];
   readonly rowCount: number;
+  readonly isTransactional: boolean;
   readonly removals: readonly RemovalList[];
   readonly parts: readonly PlannedLane[];
   readonly #sought = new SoughtRows();
@@ -132,7 +135,9 @@ class PlannedLane implements Lane {
     this.#work = work;
     this.#limits = limits;
     this.onceTables = sourceTables(work);
-    this.parts = mixesEngines(work) ? [false, true].map((kind) => new PlannedLane(partOf(work, kind), limits)) : [this];
+    const kinds = new Set([...plansOf(work)].map(({ isTransactional }) => isTransactional));
+    this.isTransactional = !kinds.has(false);
+    this.parts = kinds.size > 1 ? [false, true].map((kind) => new PlannedLane(partOf(work, kind), limits)) : [this];
     this.removals = this.parts.length > 1 ? this.parts.flatMap(({ removals }) => removals) : removalLists(work.counted, limits);
     for (const list of this.removals) if (work.counted.get(list.plan)?.isSafe === false) this.#sought.add(list.plan, copiesIn(list));
     this.rowCount = work.items.length + work.serial.length + [...work.counted.values()].reduce((sum, { rows }) => sum + rows.size, 0);
@@ -161,10 +166,6 @@ function plansOf({ items, serial, counted, passing }: LaneWork): Set<TablePlan> 
   for (const { entry } of items) plans.add(entry.plan);
   for (const { plan } of [...serial, ...passing]) plans.add(plan);
   return plans;
-}
-
-function mixesEngines(work: LaneWork): boolean {
-  return new Set([...plansOf(work)].map(({ isTransactional }) => isTransactional)).size > 1;
 }
 
 /** The part without transactions comes first. */

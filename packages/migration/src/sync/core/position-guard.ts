@@ -41,6 +41,11 @@ export class PositionGuard {
     return this.#always || this.#isWithin || this.#safeUntilSeconds !== null;
   }
 
+  /** A run that was interrupted may have applied the event that was last observed. */
+  get isReplay(): boolean {
+    return this.#isWithin;
+  }
+
   overlaps(event: EventPlace): boolean {
     return this.#overlapEnd !== null && this.#order.isCovered(event, this.#overlapEnd);
   }
