@@ -59,6 +59,17 @@ describe.each([
     expect(await server.sql("SHOW TABLES FROM d")).toHaveLength(1);
   });
 
+  test("nor to a table without transactions", async () => {
+    const own = { ...config, metaSchema: "plain" };
+    await using old = await openTarget(world, own, { role: "sync", worker: "w1", signal: never });
+    await old.takeOver();
+    await old.ddl("CREATE TABLE plain.t (a INT) ENGINE MyISAM");
+    await using fresh = await openTarget(world, own, { role: "sync", worker: "w2", signal: never });
+    await fresh.takeOver();
+    await expect(old.transaction(["INSERT plain.t VALUES (1)"])).rejects.toMatchObject({ code: 36101 });
+    expect(await server.sql("SELECT a FROM plain.t")).toEqual([]);
+  });
+
   test.each(["target:ddl-connect", "target:ddl"])("nor does it run a DDL if it froze at %s", async (frozenAt) => {
     const [held, goOn] = [Promise.withResolvers<void>(), Promise.withResolvers<void>()];
     const at = async (point: string) => (point === frozenAt ? (held.resolve(), await goOn.promise) : undefined);

@@ -159,6 +159,7 @@ class FencedTarget implements Target {
   readonly #places: Semaphore;
   readonly #idle: Connection[] = [];
   readonly #open = new Set<Connection>();
+  readonly #used = new WeakSet<Connection>();
   readonly #closed = new AbortController();
   readonly #fence: Fence;
   #retryCount = 0;
@@ -270,10 +271,11 @@ class FencedTarget implements Target {
     let current = statements;
     const run = async (connection: Connection, mark: CommitMark, signal: AbortSignal): Promise<ExecuteResult[]> => {
       const all = [...current, mark.statement];
-      const [begun, ...settled] = await Promise.allSettled([
-        this.#fence.begin(connection, signal),
-        ...all.map((statement) => connection.execute(statement, signal)),
-      ]);
+      const beginning = this.#fence.begin(connection, signal);
+      // A table without transactions would keep what a replaced worker sends along with the check. Its earlier connections are closed.
+      if (options.outlastsRollback === true || !this.#used.has(connection)) await beginning;
+      this.#used.add(connection);
+      const [begun, ...settled] = await Promise.allSettled([beginning, ...all.map((statement) => connection.execute(statement, signal))]);
       if (begun.status === "rejected") throw begun.reason;
       const results = settled.map((result, at) => {
         if (result.status === "rejected") throw new StatementFailure(all[at] as string, result.reason);
