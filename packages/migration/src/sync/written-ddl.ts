@@ -26,6 +26,8 @@ export interface WrittenDdlOptions extends RebuiltDdlOptions {
   readonly rebuilt: RebuiltDdl;
 }
 
+const missingParent = 1452;
+
 export async function runAsWritten(
   options: WrittenDdlOptions,
   outline: StatementOutline,
@@ -93,8 +95,14 @@ export async function runAsWritten(
       isRepeatable: names.length === 0 || /^(?:drop|truncate) table$|^drop sequence$/.test(outline.what),
       execute: async (hasRun) => {
         const bytes = written.isAsLogged ? Buffer.from(event.sqlBytes).toString("latin1") : bytesOf(written.text);
+        const runWith = (assignments: readonly string[]) =>
+          target.ddl(bytes, { signal, schema: written.schema, assignments, isVerbatim: true, hasRun, expects: wasThereErrors });
         const run = () =>
-          target.ddl(bytes, { signal, schema: written.schema, assignments: session, isVerbatim: true, hasRun, expects: wasThereErrors });
+          runWith(session).catch((error: unknown) => {
+            // Some servers check the existing foreign keys when they copy a table. Its rows may be orphans, or their parent not migrated.
+            if (refusalIn(error)?.errno !== missingParent || parents.length > 0) throw error;
+            return runWith([...session, "foreign_key_checks = 0"]);
+          });
         try {
           if (outline.what !== "alter table" || place === undefined) return await run();
           return await withRoomInRows(target, route(place.schema, place.name), run, signal);
