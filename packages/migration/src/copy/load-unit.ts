@@ -26,7 +26,7 @@ import { countDumpedRows, mayDoubleRows, warnOfDoubledRows } from "./doubled-row
 import { readDumpContents } from "./dump-contents.ts";
 import { isOwnerFile, ownerFile } from "./dump-folder.ts";
 import { emptiedTables } from "./emptied-tables.ts";
-import { rebuildFullText } from "./full-text.ts";
+import { finishFullText } from "./full-text.ts";
 import { type DataFile, type FileLoad, loadFile } from "./load-file.ts";
 import { claimOffsets, createCheckpointTable, type LoadedDump, openLoadedDump, removeOffsets, saveDump, wasLoaded } from "./loaded-dump.ts";
 import { type LoadedTable, prepareLoadedTables } from "./loaded-tables.ts";
@@ -271,7 +271,7 @@ class LoadUnit implements Unit {
     await dump.confirm();
     for (const shards of byTarget.values()) {
       const { route, place } = shards[0] as LoadedTable;
-      await rebuildFullText(target, place, shards.length > 1, signal);
+      await finishFullText(target, place, shards.length > 1, signal);
       if (!mayDoubleRows(place.definition) || (await store.otherSources(route.schema, route.table, signal)).length > 0) continue;
       const own = this.#files.filter((file) => shards.some(({ schema, table }) => schema === file.schema && table === file.table));
       const written = own.reduce((sum, { writtenRows }) => sum + writtenRows, 0);

@@ -14,7 +14,7 @@ import { isRead } from "./core/table-state.ts";
 import { mayDoubleRows, warnOfDoubledRows } from "./doubled-rows.ts";
 import { emptiedTables } from "./emptied-tables.ts";
 import { exactFloatDefaults } from "./float-defaults.ts";
-import { rebuildFullText } from "./full-text.ts";
+import { finishFullText } from "./full-text.ts";
 import { markOutdatedNeighbours, misfitKeyErrors } from "./outdated-neighbours.ts";
 import { listSchemas, nextNumberOf, readSchema, referenceSystems, type SourceDefinition } from "./source.ts";
 import { sourceWork } from "./source-link.ts";
@@ -36,7 +36,7 @@ export async function finishTable(run: CopyRun, table: CopyTable, high: Position
   const { isTargetOurs, definition } = table.row;
   const options = { isOurs: isTargetOurs, nextNumber: nextNumberOf(create) };
   if (definition !== null) await finishTargetTable(run.target, definition, table.route, options, signal);
-  await finishFullText(run, table, signal);
+  await finishSharedFullText(run, table, signal);
   if (table.place != null && mayDoubleRows(table.place.definition) && table.row.hadRows !== true && !(await isMerged(run, table, signal)))
     await warnOfDoubledRows(run, table.route, async (count) => count <= table.rows, signal);
   await saveRow(run, table, { state: "finished", high });
@@ -44,11 +44,10 @@ export async function finishTable(run: CopyRun, table: CopyTable, high: Position
 }
 
 /** Falls to the last of the tables that share a target, even if that one has vanished. */
-async function finishFullText(run: CopyRun, table: CopyTable, signal: AbortSignal): Promise<void> {
+async function finishSharedFullText(run: CopyRun, table: CopyTable, signal: AbortSignal): Promise<void> {
   const others = sharing(run, table);
   const place = [table, ...others].find((each) => each.place !== undefined)?.place;
-  if (place !== undefined && others.every(({ state }) => isRead(state)))
-    await rebuildFullText(run.target, place, others.length > 0, signal);
+  if (place !== undefined && others.every(({ state }) => isRead(state))) await finishFullText(run.target, place, others.length > 0, signal);
 }
 
 /** The error to report for a failed write. A table that the user is asked to change must not be dropped when the copy resumes. */
@@ -209,7 +208,7 @@ export async function forgetEmptiedTables(run: CopyRun, signal: AbortSignal): Pr
 /** The source has no such table at `low`. */
 export async function markGone(run: CopyRun, table: CopyTable, low: Position, signal: AbortSignal): Promise<void> {
   if (table.rows > 0 || table.row.isTargetOurs) await clearTable(run, table, signal);
-  if (sharing(run, table).some(({ rows }) => rows > 0)) await finishFullText(run, table, signal);
+  if (sharing(run, table).some(({ rows }) => rows > 0)) await finishSharedFullText(run, table, signal);
   await saveRow(run, table, { state: "gone", low, high: low, definition: null });
   move(table, { kind: "finish" });
 }

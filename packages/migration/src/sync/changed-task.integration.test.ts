@@ -454,6 +454,20 @@ test.each([
   }
 });
 
+test("it has them too if it is added in the target while the task runs", async () => {
+  const copied = searched.replace(", FULLTEXT (body)", "");
+  const config = await prepare(mariadb, mysql, { copied, logged: "UPDATE t SET body = 'melon'" });
+  const running = start(config);
+  try {
+    await synced(running, config);
+    await mysql.sql("ALTER TABLE d.t ADD FULLTEXT (body)");
+    await mariadb.sql("UPDATE d.t SET body = 'cherry'");
+    await expect.poll(() => found("cherry"), { timeout: 30_000 }).toBe(3);
+  } finally {
+    await running.kill();
+  }
+});
+
 test("it also has all rows of a copy or a load that meets an existing one", async () => {
   const prepared = "CREATE TABLE t (id INT PRIMARY KEY, body TEXT, FULLTEXT (body)); INSERT t VALUES (3, 'old')";
   await prepare(mariadb, mysql, { prepared, copied: searched, logged: "DO 0" });
@@ -516,4 +530,11 @@ test.each([
   const logged = `${refills}; SET timestamp = @@timestamp + ${later}; INSERT s VALUES (${state}, 1, 1, 10, 0, 0)`;
   await catchUp(await prepare(mariadb, other, { copied: "CREATE SEQUENCE s CACHE 10 MAXVALUE 99999", logged }));
   expect(await other.sql("SELECT next_not_cached_value n FROM d.s")).toEqual([{ n: next }]);
+});
+
+test("an ALTER that copies a child table passes although the target lacks its rows' parents", async () => {
+  const copied = `CREATE TABLE p (id INT PRIMARY KEY); CREATE TABLE c (p INT, n INT, FOREIGN KEY (p) REFERENCES p (id));
+    SET foreign_key_checks = 0; INSERT c VALUES (9, 0)`;
+  await catchUp(await prepare(mysql8, mysql, { copied, logged: "SET foreign_key_checks = 1; ALTER TABLE c MODIFY n BIGINT" }));
+  expect(await expectEqual(mysql8, mysql, "d")).toBeGreaterThan(0);
 });

@@ -1,5 +1,6 @@
 /** What replication knows of the target's tables: read when first needed, and forgotten when a DDL runs. */
 import { parseCreateTable, quoteTable, type TableDefinition } from "@skein/mysql";
+import { hasFullText } from "../copy/core/row-rules.ts";
 import { logsCascades } from "../copy/source.ts";
 import { bytesOf } from "../target/core/meta-tables.ts";
 import { shownTable, tableText } from "../target/core/shown-table.ts";
@@ -21,6 +22,7 @@ export interface TargetDefinitionsOptions {
 export interface OutdatedTable extends PlaceName {
   /** A cascading foreign key has come or gone, so other tables may be the ones that differ. */
   readonly hasOtherRole: boolean;
+  readonly hasNewFullText: boolean;
 }
 
 /** By `keyOf`. */
@@ -76,16 +78,17 @@ export class TargetDefinitions {
   async outdated(signal: AbortSignal): Promise<OutdatedTable[]> {
     const roles = this.#roles;
     const present = roles === null ? null : await this.#readRoles(signal);
-    const found: [string, TableDefinition][] = [];
+    const found: { readonly key: string; readonly was: TableDefinition; readonly table: OutdatedTable }[] = [];
     for (const [key, was] of new Map(this.#tables)) {
       if (was === null) continue;
       const now = await this.#read(was.schema, was.name, signal).catch(nullWhenClosed);
-      if (roles?.(key) !== present?.(key) || (now !== null && outdatesPlans(was, now))) found.push([key, was]);
+      const hasOtherRole = roles?.(key) !== present?.(key);
+      const hasNewFullText = now !== null && hasFullText(now) && !hasFullText(was);
+      if (hasOtherRole || hasNewFullText || (now !== null && outdatesPlans(was, now)))
+        found.push({ key, was, table: { schema: was.schema, name: was.name, hasOtherRole, hasNewFullText } });
     }
     // A statement of the source may have run meanwhile.
-    return found
-      .filter(([key, was]) => this.#tables.get(key) === was)
-      .map(([key, { schema, name }]) => ({ schema, name, hasOtherRole: roles?.(key) !== present?.(key) }));
+    return found.filter(({ key, was }) => this.#tables.get(key) === was).map(({ table }) => table);
   }
 
   async #read(schema: string, table: string, signal: AbortSignal): Promise<TableDefinition | null> {

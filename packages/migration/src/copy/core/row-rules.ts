@@ -22,6 +22,8 @@ export function takesOnlyInserts(table: TableDefinition): boolean {
   return hasPeriodKey || columns.some(isRowStart);
 }
 
+export const hasFullText = ({ indexes }: TableDefinition): boolean => indexes.some(({ kind }) => kind === "fulltext");
+
 /** Reads see the current rows, regardless of the transaction's snapshot. */
 export function ignoresSnapshots({ engine }: TableDefinition): boolean {
   return !/^(?:innodb|rocksdb|tokudb|ndb\w*)$/i.test(engine ?? "innodb");

@@ -16,7 +16,7 @@ import {
   typeFacts,
   type Value,
 } from "@skein/mysql";
-import { ignoresSnapshots, tableKind } from "../../copy/core/row-rules.ts";
+import { hasFullText, ignoresSnapshots, tableKind } from "../../copy/core/row-rules.ts";
 import { dmErrors } from "../../errors.ts";
 import { nameLiteral, textLiteral } from "../../target/core/meta-tables.ts";
 import { hasStricterKey } from "../../target/core/stricter-keys.ts";
@@ -213,9 +213,9 @@ export function planTable(
   const keyColumns = key === undefined ? null : (key.parts as number[]);
   const counterIndex = columns.find((_, at) => targetOf[at]?.autoIncrement === true)?.sourceIndex ?? -1;
   // After a rollback to a savepoint, InnoDB may leave a restored row out of a full-text index.
-  const hasFullText = target.indexes.some(({ kind }) => kind === "fulltext");
+  const hasWords = hasFullText(target);
   // Without REPLACE, a short-lived row can advance the counter only at its own time, when no other row is in its way.
-  const keepsOrder = role !== "none" || (counterIndex >= 0 && (hasPeriodKey || ((keepsRowStart || hasFullText) && uniques.length > 1)));
+  const keepsOrder = role !== "none" || (counterIndex >= 0 && (hasPeriodKey || ((keepsRowStart || hasWords) && uniques.length > 1)));
   const mayBeDeletedTwice = [...source.foreignKeys, ...target.foreignKeys].some(({ onDelete }) => onDelete?.toUpperCase() === "CASCADE");
   const isWhole = isRewritable(target, position);
   return {
@@ -254,10 +254,10 @@ export function planTable(
     counterIndex,
     hasLooseCounter: counterIndex >= 0 && keyColumns?.every((at) => columns[at]?.sourceIndex !== counterIndex) === true,
     isTransactional: !ignoresSnapshots(target),
-    hasSavepoints: dialect !== "tidb" && target.engine?.toLowerCase() === "innodb" && !hasFullText,
+    hasSavepoints: dialect !== "tidb" && target.engine?.toLowerCase() === "innodb" && !hasWords,
     refusesSavepoints: target.engine?.toLowerCase() === "aria",
-    hasFullText,
-    overwritesSingly: dialect === "mysql" && hasFullText,
+    hasFullText: hasWords,
+    overwritesSingly: dialect === "mysql" && hasWords,
     plainInserts: hasPeriodKey || keepsRowStart || isSequence,
     hasStricterKey: hasStricterKey(source, target, dialect),
     isStrict: !takesSameValues(
