@@ -456,10 +456,13 @@ test.each([
 
 test("it has them too if it is added in the target while the task runs", async () => {
   const copied = searched.replace(", FULLTEXT (body)", "");
-  const config = await prepare(mariadb, mysql, { copied, logged: "UPDATE t SET body = 'melon'" });
+  const config = await prepare(mariadb, mysql, { copied, logged: "DO 0" });
   const running = start(config);
   try {
     await synced(running, config);
+    // Plans are made for the first change after a schema change.
+    await mariadb.sql("UPDATE d.t SET body = 'melon'");
+    await expect.poll(() => mysql.sql("SELECT id FROM d.t WHERE body = 'melon'"), { timeout: 30_000 }).toHaveLength(3);
     await mysql.sql("ALTER TABLE d.t ADD FULLTEXT (body)");
     await mariadb.sql("UPDATE d.t SET body = 'cherry'");
     await expect.poll(() => found("cherry"), { timeout: 30_000 }).toBe(3);
