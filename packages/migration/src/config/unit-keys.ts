@@ -104,7 +104,11 @@ export const syncerKeys = block({
   enableGtid: idle("enable-gtid", false),
   disableDetect: idle("disable-detect", false),
   safeMode: flag("safe-mode", false, "always write rows idempotently", incremental("safe_mode")),
-  safeModeDuration: text("safe-mode-duration", "", "how long safe mode lasts after a start; twice the checkpoint interval by default"),
+  safeModeDuration: text(
+    "safe-mode-duration",
+    "",
+    "`0s` refuses to resume after a crash. Other values have no effect: safe mode covers the changes that may have been applied",
+  ),
   compareRows: flag(
     "compare-rows",
     true,
