@@ -301,14 +301,15 @@ export class Applier {
 
   async #applyLanes(batch: Batch, lanes: readonly Lane[]): Promise<void> {
     const { guard, signal, world } = this.#options;
-    const [only] = lanes;
+    const only = lanes.length === 1 ? lanes[0] : undefined;
+    const boundary = batch.isPartial ? null : batch.boundary;
     // With one lane, the checkpoint commits with the rows, so they are applied exactly once (SPEC.md S6). This includes a batch that
-    // completes a partly applied transaction. Rows that no rollback takes back need a horizon instead.
-    if (lanes.length === 1 && only?.isTransactional === true && batch.boundary !== null && !batch.isPartial) {
-      return await this.#applyWithCheckpoint(only, batch.boundary);
-    }
+    // completes a partly applied transaction.
+    if (only?.isTransactional === true && boundary !== null) return await this.#applyWithCheckpoint(only, boundary);
     if (!guard.mayApply(batch.place) || this.#isOlderThan(Math.min(busyFlushMsMax, this.#options.flushIntervalMs)))
       await this.#save([], guard.nextHorizon(batch.place));
+    // Rows that no rollback takes back need the horizon, and the others still need the checkpoint.
+    if (only !== undefined && only.onceTables.length > 0 && boundary !== null) return await this.#applyWithCheckpoint(only, boundary);
     const running: Promise<unknown>[] = [];
     let rows = 0;
     for (const lane of lanes) {

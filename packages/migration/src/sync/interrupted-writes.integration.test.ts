@@ -17,18 +17,18 @@ beforeAll(async () => {
 afterAll(() => servers.disposeAsync());
 
 /** A task that has an exact checkpoint, and one insert ahead of it. */
-async function beforeInsert(table: string): Promise<SubtaskConfig> {
+async function beforeInsert(table: string, more = "DO 0"): Promise<SubtaskConfig> {
   const config = await prepare(source, target, { copied: `CREATE TABLE t ${table}`, logged: "DO 0" });
   await catchUp(config);
-  await source.sql("INSERT d.t VALUES (1, 1)");
+  await source.sql(`USE d; BEGIN; ${more}; INSERT t VALUES (1, 1); COMMIT`);
   return config;
 }
 
-/** Calls `interrupt` once, when the row is written and its transaction is about to commit. */
-function interruptedBy(interrupt: () => Promise<void>) {
+/** Calls `interrupt` once, at the first such moment of a transaction after the table has got a row. */
+function interruptedBy(interrupt: () => Promise<void>, moment = "target:commit", table = "t") {
   let isDone = false;
   const at = async (point: string) => {
-    if (isDone || point !== "target:commit" || (await target.sql("SELECT 1 FROM d.t")).length === 0) return;
+    if (isDone || point !== moment || (await target.sql(`SELECT 1 FROM d.${table}`)).length === 0) return;
     isDone = true;
     await interrupt();
   };
@@ -62,4 +62,18 @@ test("without a key, a lost connection restarts the task, which warns of the rep
   const config = await beforeInsert("(id INT, v INT) ENGINE MyISAM");
   expect((await start(config, "w1", interruptedBy(cutConnections)).ended).error).toSatisfy(isResumable);
   expect(await doubtsOf(config)).toMatchObject([{ code: 36173, detail: expect.stringContaining("may be applied twice") }]);
+});
+
+test.each([
+  ["target:commit", "t"],
+  ["target:committed", "log"],
+])("InnoDB's rows in the same batch are applied once, after a crash at %s", async (moment, seen) => {
+  const config = await beforeInsert(
+    `(id INT PRIMARY KEY, v INT) ENGINE MyISAM; CREATE TABLE log (v INT); CREATE TABLE p (id INT PRIMARY KEY); INSERT p VALUES (1);
+      CREATE TABLE c (id INT PRIMARY KEY, p INT, FOREIGN KEY (p) REFERENCES p (id) ON DELETE CASCADE)`,
+    "INSERT log VALUES (1); INSERT c VALUES (1, 1); DELETE FROM p",
+  );
+  expect((await start(config, "w1", interruptedBy(crash, moment, seen)).ended).error).not.toBeNull();
+  expect(await doubtsOf(config)).toEqual([]);
+  expect(await expectEqual(source, target, "d")).toBe(2);
 });
