@@ -20,10 +20,10 @@ import { LogReader, type LogReaderOptions } from "./log-reader.ts";
 import { Structures } from "./structures.ts";
 import type { TableState } from "./tables.ts";
 import { type MemoryLog, type MemoryRowsEvent, MemorySource } from "./testing/memory-source.ts";
-import { type BrokenRule, MemoryServer, MemoryTarget } from "./testing/memory-target.ts";
+import { type BrokenRule, type GateAnswer, MemoryServer, MemoryTarget } from "./testing/memory-target.ts";
 
 /** A safeguard to disable, to prove that the simulation notices. */
-type Rule = BrokenRule | "safeMode" | "tablePlaces" | "gtids" | "changesCounted" | "rollbacks" | "preparedWait";
+type Rule = BrokenRule | "safeMode" | "tablePlaces" | "gtids" | "changesCounted" | "rollbacks" | "preparedWait" | "engines";
 
 const definitionOf = (sql: string) => parseCreateTable(sql, { flavor: "mariadb", schema: "s" });
 const definitions = {
@@ -40,7 +40,7 @@ const settle = () => new Promise<void>((resolve) => setImmediate(resolve));
 
 interface Worker {
   readonly target: MemoryTarget;
-  readonly gates: { readonly open: (answer: { isUnknown: boolean }) => void }[];
+  readonly gates: { readonly open: (answer: GateAnswer) => void }[];
   outcome: "running" | "done" | { readonly error: unknown };
 }
 
@@ -107,7 +107,13 @@ async function runSeed(
   const simulated = new Simulation({ seed }).world("worker");
   const world: World = { ...simulated, clock: { ...simulated.clock, afterTurn: (run) => void setImmediate(run) } };
   const server = new MemoryServer();
-  server.create("s.t", [["id"], ["u"]]);
+  const isMyisam = random.chance(0.3);
+  const planOf = (table: string): TablePlan => ({
+    ...(plans[table] as TablePlan),
+    isTransactional: table !== "t" || !isMyisam || rule === "engines",
+  });
+  const planned: Readonly<Record<string, TablePlan>> = { t: planOf("t"), k: planOf("k") };
+  server.create("s.t", [["id"], ["u"]], !isMyisam);
   server.create("s.k", []);
 
   // The copy: key ranges, each read at some moment between the watermarks; the table without a key as of one moment.
@@ -139,7 +145,7 @@ async function runSeed(
     table,
     map: { tableId: 1, schema: "s", table, columns: [], primaryKey: null, fingerprint: table },
     rows: {
-      plan: plans[table] as TablePlan,
+      plan: planned[table] as TablePlan,
       decoder,
       periodEnd: null,
       filter: null,
@@ -242,7 +248,7 @@ async function runSeed(
   };
   const openOne = ({ gates }: Worker) => {
     const [gate] = gates.splice(random.below(gates.length), 1);
-    gate?.open({ isUnknown: random.chance(0.1) });
+    gate?.open({ isUnknown: random.chance(0.1), isCut: isMyisam && random.chance(0.05) });
   };
 
   const frozen: Worker[] = [];
@@ -315,16 +321,23 @@ describe("workers that die or freeze while changes are applied", () => {
     }
   });
 
-  test.each(["safeMode", "fence", "oneTransaction", "tablePlaces", "gtids", "changesCounted", "rollbacks", "preparedWait"] as const)(
-    "without the rule %s the same runs fail",
-    async (rule) => {
-      let failures = 0;
-      for (let seed = 1; seed <= 100; seed++) {
-        await runSeed(seed, rule).catch(() => {
-          failures++;
-        });
-      }
-      expect(failures, `${failures} of 100 runs failed`).toBeGreaterThan(3);
-    },
-  );
+  test.each([
+    "safeMode",
+    "fence",
+    "oneTransaction",
+    "tablePlaces",
+    "gtids",
+    "changesCounted",
+    "rollbacks",
+    "preparedWait",
+    "engines",
+  ] as const)("without the rule %s the same runs fail", async (rule) => {
+    let failures = 0;
+    for (let seed = 1; seed <= 100; seed++) {
+      await runSeed(seed, rule).catch(() => {
+        failures++;
+      });
+    }
+    expect(failures, `${failures} of 100 runs failed`).toBeGreaterThan(3);
+  });
 });

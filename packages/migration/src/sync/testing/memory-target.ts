@@ -12,6 +12,7 @@ type MemoryRow = Readonly<Record<string, string>>;
 interface MemoryTable {
   /** The columns of each unique key. Keys containing NULL never conflict. */
   readonly uniques: readonly (readonly string[])[];
+  readonly isTransactional: boolean;
   rows: MemoryRow[];
 }
 
@@ -24,8 +25,8 @@ export class MemoryServer {
   readonly tables = new Map<string, MemoryTable>();
   epoch = 0;
 
-  create(name: string, uniques: readonly (readonly string[])[]): void {
-    this.tables.set(name, { uniques, rows: [] });
+  create(name: string, uniques: readonly (readonly string[])[], isTransactional = true): void {
+    this.tables.set(name, { uniques, isTransactional, rows: [] });
   }
 
   /** All or nothing. */
@@ -44,7 +45,7 @@ export class MemoryServer {
   }
 
   restore(state: ServerState): void {
-    for (const { table, rows } of state) table.rows = rows;
+    for (const { table, rows } of state) if (table.isTransactional) table.rows = rows;
   }
 
   /** Returns the affected rows, counted as a server does for a session that asks for matches. */
@@ -189,10 +190,17 @@ function condition(text: string): (row: MemoryRow) => boolean {
   return (row) => parts.every((matches) => matches(row));
 }
 
+export interface GateAnswer {
+  /** The transaction commits, but the worker does not hear of it. */
+  readonly isUnknown: boolean;
+  /** Its statements run, and then the worker is lost before the commit. */
+  readonly isCut?: boolean;
+}
+
 export interface MemoryTargetOptions {
   readonly server: MemoryServer;
-  /** Settles when this transaction's turn comes; `isUnknown`: it commits, but the worker does not hear of it. */
-  readonly gate: () => Promise<{ readonly isUnknown: boolean }>;
+  /** Settles when this transaction's turn comes. */
+  readonly gate: () => Promise<GateAnswer>;
   readonly broken: BrokenRule;
 }
 
@@ -280,12 +288,13 @@ export class MemoryTarget implements Target {
   async #retried<T>(options: TransactionOptions, run: (isRepeated: boolean) => T | Promise<T>): Promise<T> {
     const { server, gate } = this.#options;
     for (let isRepeated = false; ; ) {
-      const { isUnknown } = await gate();
+      const { isUnknown, isCut = false } = await gate();
       this.#checkEpoch();
       const before = server.state();
       let result: T;
       try {
         result = await run(isRepeated);
+        if (isCut) throw dmErrors.databaseInvalidConnection([]);
       } catch (error) {
         server.restore(before);
         throw error instanceof StatementFailure ? codedTargetError(error.cause, error.statement) : codedTargetError(error, "a transaction");
