@@ -10,6 +10,7 @@ import { reusesColumnName } from "./core/reused-names.ts";
 import type { DdlHandlerOptions } from "./ddl-options.ts";
 import { type DdlSteps, wasThereErrors } from "./ddl-steps.ts";
 import { runInMariadb } from "./run-in-mariadb.ts";
+import { commentVersion } from "./server-defaults.ts";
 import type { TimeZones } from "./time-zones.ts";
 
 export interface ExecuteOptions extends Pick<DdlHandlerOptions, "flavor" | "target" | "log"> {
@@ -32,6 +33,7 @@ export async function executeRebuilt(
   const assignments = rebuiltSession(event, {
     flavor,
     dialect,
+    targetVersion: commentVersion(target.serverVersion),
     timezone: await zones.of(event, signal),
     defaults: await defaults(signal),
   });

@@ -22,7 +22,7 @@ test.each([
 
 test("schema changes and hidden objects are judged for every schema", () => {
   const given = account("mysql", "SELECT ON *.*", "ALL PRIVILEGES ON `shop`.*", "ALTER, EVENT ON `crm`.*");
-  expect(lackingForSchemaChanges(given, ["shop", "crm"])).toEqual(["CREATE, DROP, INDEX on `crm`.*"]);
+  expect(lackingForSchemaChanges(given, ["shop", "crm"])).toEqual(["CREATE, DROP, INDEX, REFERENCES on `crm`.*"]);
   expect(hiddenKinds(given, ["shop"])).toEqual([]);
   expect(hiddenKinds(given, ["shop", "crm"])).toEqual(["triggers"]);
   expect(hiddenKinds(account("mariadb", "SELECT ON `shop`.*"), ["shop"])).toEqual(["triggers", "routines", "events"]);

@@ -20,8 +20,8 @@ export function lackingForWayBack({ grants, flavor }: Account, metaSchema: strin
   ];
 }
 
-export function lackingForSchemaChanges({ grants }: Account, schemas: readonly string[]): string[] {
-  return lacking(grants, schemaChangePrivileges, schemas);
+export function lackingForSchemaChanges({ grants, flavor }: Account, schemas: readonly string[]): string[] {
+  return lacking(grants, [...schemaChangePrivileges, ...(flavor === "mysql" ? ["REFERENCES"] : [])], schemas);
 }
 
 /** Servers leave out what an account may not see, without an error. */

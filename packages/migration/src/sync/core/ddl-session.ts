@@ -47,12 +47,17 @@ const goneFromMysql =
 
 const onOff = (value: boolean) => (value ? "1" : "0");
 
+/** Otherwise MariaDB refuses to alter a system-versioned table. */
+const keepingHistory = (version: number) => (version >= 100_300 ? ["system_versioning_alter_history = KEEP"] : []);
+
 /** Settings for a rewritten statement: its time, time zone and the modes that still apply. */
 export function rebuiltSession(
   event: QueryEvent,
-  { flavor, dialect, timezone, defaults }: Pick<SessionOptions, "flavor" | "timezone" | "defaults"> & { readonly dialect: DdlDialect },
+  options: Pick<SessionOptions, "flavor" | "targetVersion" | "timezone" | "defaults"> & { readonly dialect: DdlDialect },
 ): string[] {
+  const { flavor, targetVersion, dialect, timezone, defaults } = options;
   const assignments = [...timeOf(event, timezone), ...whatIsUnsaid(event, defaults)];
+  if (dialect === "mariadb") assignments.push(...keepingHistory(targetVersion));
   if (event.sqlMode === null) return assignments;
   const logged = sqlModeNames(event.sqlMode, flavor).filter((mode) => portableModes.has(mode));
   // In strict mode these can only refuse old rows, which the target may read although the source did not.
@@ -85,7 +90,7 @@ export function writtenSession(event: QueryEvent, options: SessionOptions): stri
     if (event.checkConstraintChecks !== null) assignments.push(`check_constraint_checks = ${onOff(event.checkConstraintChecks)}`);
     // The target's time limit or strict option checks must not fail a statement that succeeded in the source.
     assignments.push("max_statement_time = 0", "innodb_strict_mode = 0");
-    if (targetVersion >= 100_300) assignments.push("system_versioning_alter_history = KEEP");
+    assignments.push(...keepingHistory(targetVersion));
     if (targetVersion >= 110_200) {
       const pairs = event.defaultCollations.flatMap(({ charset, collation }) => {
         const name = collationNames.get(collation);
