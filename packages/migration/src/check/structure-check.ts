@@ -24,7 +24,7 @@ import {
   targetProblems,
   unevenShardProblems,
 } from "./core/structure.ts";
-import { cascadeRisks, jsonRisks, partitionRisks, valueRisks } from "./core/value-risks.ts";
+import { cascadeRisks, checkedKeyRisks, jsonRisks, partitionRisks, valueRisks } from "./core/value-risks.ts";
 import { outsideUnionRisks } from "./outside-unions.ts";
 import { type RoutedSchema, readRoutedSchemas, schemaRisks } from "./schema-defaults.ts";
 import { serverRisks } from "./server-risks.ts";
@@ -117,7 +117,9 @@ export async function structureProblems(
         ...versionRisks(own.definition, there, connection, target),
         ...(replicates ? unloggedRisks(own.definition, there, connection) : []),
         ...(losesJsonTypes(connection, target) ? jsonRisks(own.definition, there) : []),
-        ...(replicates && !hasCascades ? cascadeRisks(own.definition, isMigrated) : []),
+        ...(replicates && !hasCascades
+          ? [...cascadeRisks(own.definition, isMigrated), ...checkedKeyRisks(own.definition, isMigrated)]
+          : []),
         ...(hasOwnCascades ? keyOrderRisks(own.definition, cascadesDiffer) : []),
         ...(cascadesDiffer ? memberCascadeRisks(own.definition) : []),
         ...(replicates ? filterRisks(own.definition, there, hasCascades) : []),

@@ -166,6 +166,7 @@ export interface SourceTable {
   readonly schema: string;
   readonly table: string;
   readonly kind: TableKind;
+  readonly engine: string;
   readonly rowsEstimate: number;
   readonly bytesEstimate: number;
   /** Tells the table from another that takes its name. */
@@ -192,6 +193,7 @@ export async function listTables(
     schema: text(schema),
     table: text(table),
     kind: type === "SEQUENCE" ? "sequence" : /^MRG_/i.test(engine ?? "") ? "merge" : "table",
+    engine: engine ?? "",
     rowsEstimate: Number(count),
     bytesEstimate: Number(bytes),
     createdAt: createdAt ?? "",

@@ -143,6 +143,12 @@ export const commonErrors = {
       `rows of ${table} that a foreign key changes or deletes with those of ${parent} stay as they are in the target: the task does not migrate that table, and the binlog omits cascades`,
     "Please add the parent table to the task, then run `validation repair --all-rows` for the cascades that were missed.",
   ),
+  checkedWithoutParent: check(
+    26151,
+    (table: string, parent: string) =>
+      `updates of ${table} are applied with foreign key checks because it has a cascading key, so one that changes its key to ${parent}, which the task does not migrate, will stop the task`,
+    "Please add the parent table to the task, or drop that foreign key in the target.",
+  ),
   missedCascades: check(
     26133,
     (tables: string, reason: string) =>

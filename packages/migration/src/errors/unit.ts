@@ -484,7 +484,7 @@ export const unitErrors = {
   sourceCrashed: syncUnit(
     36197,
     (file: string) =>
-      `the source crashed at the end of ${file}, and since its innodb_flush_log_at_trx_commit or sync_binlog is not 1, its tables and its binlog may have kept different commits`,
+      `the source crashed at the end of ${file}, and since its innodb_flush_log_at_trx_commit or sync_binlog is not 1, or it has tables without transactions, its tables and its binlog may have kept different changes`,
     "Replication continues. Please run `validation repair --all-rows`, which lists the rows that differ, and clears this warning if there are none.",
     { level: "medium", scope: "upstream" },
   ),

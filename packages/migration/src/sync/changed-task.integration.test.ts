@@ -541,3 +541,17 @@ test("an ALTER that copies a child table passes although the target lacks its ro
   await catchUp(await prepare(mysql8, mysql, { copied, logged: "SET foreign_key_checks = 1; ALTER TABLE c MODIFY n BIGINT" }));
   expect(await expectEqual(mysql8, mysql, "d")).toBeGreaterThan(0);
 });
+
+test("a table that is versioned only in the target takes MySQL's ALTER, as on the way back", async () => {
+  const copied = "CREATE TABLE t (id INT PRIMARY KEY)";
+  await catchUp(await prepare(mysql, other, { prepared: `${copied} WITH SYSTEM VERSIONING`, copied, logged: "ALTER TABLE t ADD w INT" }));
+  expect(await other.sql("SHOW COLUMNS FROM d.t LIKE 'w'")).toHaveLength(1);
+});
+
+test("a plain foreign key to a table that is left out is reported if its table has a cascading one too", async () => {
+  const copied = `CREATE TABLE u (id INT PRIMARY KEY); CREATE TABLE s LIKE u; CREATE TABLE plain (s INT, FOREIGN KEY (s) REFERENCES s (id));
+    CREATE TABLE cart (u INT, s INT, FOREIGN KEY (u) REFERENCES u (id) ON DELETE CASCADE, FOREIGN KEY (s) REFERENCES s (id))`;
+  const usual = await prepare(mariadb, other, { copied, logged: "DO 0" });
+  const blockAllowList = { ...usual.blockAllowList, ignoreTables: [{ schema: "d", table: "s" }] };
+  expect(await doubtsOf({ ...usual, blockAllowList })).toMatchObject([{ code: 26151, detail: expect.stringContaining("`d`.`cart`") }]);
+});

@@ -20,7 +20,7 @@ import {
 import type { FilterRisks } from "../check/core/filter-risks.ts";
 import { versionRisks } from "../check/core/generated-risks.ts";
 import { keyOrderRisks, memberCascadeRisks, missedCascadeRisks, staleDeleteRisks } from "../check/core/missed-cascades.ts";
-import { cascadeRisks, jsonRisks, memberRisks, partitionRisks, valueRisks } from "../check/core/value-risks.ts";
+import { cascadeRisks, checkedKeyRisks, jsonRisks, memberRisks, partitionRisks, valueRisks } from "../check/core/value-risks.ts";
 import { readRoutedSchemas, schemaRisks } from "../check/schema-defaults.ts";
 import { writtenTableRisks } from "../check/target-contents.ts";
 import { unknownZoneRisks } from "../check/unknown-zones.ts";
@@ -343,7 +343,9 @@ async function warningsOf(
     ...memberRisks(own.definition, there),
     ...(hasCascades || cascadesDiffer ? keyOrderRisks(own.definition, cascadesDiffer) : []),
     ...(cascadesDiffer ? memberCascadeRisks(own.definition) : []),
-    ...(hasCascades ? staleDeleteRisks(own.definition) : cascadeRisks(own.definition, (of, parent) => tables.isWanted(of, parent))),
+    ...(hasCascades
+      ? staleDeleteRisks(own.definition)
+      : [cascadeRisks, checkedKeyRisks].flatMap((risks) => risks(own.definition, (of, parent) => tables.isWanted(of, parent)))),
     ...filterRisks(own.definition, there, hasCascades),
   ];
 }

@@ -376,4 +376,7 @@ test.each(families)("a crash of a %s source is reported if it can lose commits, 
   expect([await codesAfter("SIGTERM", 2), await codesAfter("SIGKILL", 1), await codesAfter("SIGKILL", 2)]).toEqual([[], [], [36197]]);
   await target.sql("DELETE FROM dm_meta.task_row_warning");
   expect(await codesAfter("SIGKILL", 1, 0)).toEqual([36197]);
+  await target.sql("DELETE FROM dm_meta.task_row_warning");
+  await source.sql("CREATE TABLE d.m (id INT) ENGINE MyISAM");
+  expect(await codesAfter("SIGKILL", 1)).toEqual([36197]);
 });

@@ -39,6 +39,7 @@ export interface LogWatchOptions {
   readonly landmark: Landmark | null;
   readonly keep: (landmark: Landmark) => void;
   readonly applied: () => Position;
+  readonly isMigrated: (schema: string, table: string) => boolean;
   /** Told which server the source is, before the events of a new connection. */
   readonly onReconnected: (owner: string) => void;
   readonly warnings: Pick<RowWarnings, "raise" | "withdraw">;
@@ -81,7 +82,7 @@ export class LogWatch {
     // Before the new landmark is kept, since no later run notices the change.
     if (known?.owner === log.owner) {
       await this.#warnOfReceived(known, log, signal);
-      const crashed = await fileOfLossyCrash(world, log, known, signal);
+      const crashed = await fileOfLossyCrash(world, log, known, this.#options.isMigrated, signal);
       if (crashed !== null) this.#options.warnings.raise("crashed", () => dmErrors.sourceCrashed([crashed]));
     } else if (known !== null) await this.#warnOfFailover(known, log, watermarks, signal);
     this.#note(now);

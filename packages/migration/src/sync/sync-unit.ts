@@ -323,6 +323,7 @@ class Syncer implements SyncUnit {
       landmark: isAnew ? null : ((stored.global ?? copy)?.landmark ?? null),
       keep: (landmark) => store.keep({ landmark }),
       applied: () => this.#applier?.applied ?? start,
+      isMigrated: (schema, table) => filter.tableAllowed(schema, table),
       onReconnected: (owner) => {
         if (owner !== server) move();
       },

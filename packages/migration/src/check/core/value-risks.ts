@@ -95,6 +95,17 @@ export function cascadeRisks(source: TableDefinition, isMigrated: (schema: strin
   });
 }
 
+/** For such a source too. The checks that repeat a table's cascades also apply to its other keys. */
+export function checkedKeyRisks(source: TableDefinition, isMigrated: (schema: string, table: string) => boolean): CodedError[] {
+  const plain = source.foreignKeys.filter(({ onDelete, onUpdate }) => !isCascading([onDelete, onUpdate]));
+  if (ignoresForeignKeys(source) || plain.length === source.foreignKeys.length) return [];
+  return plain.flatMap(({ referencedSchema, referencedTable }) => {
+    const schema = referencedSchema ?? source.schema;
+    if (isMigrated(schema, referencedTable)) return [];
+    return dmErrors.checkedWithoutParent([quoteTable(source.schema, source.name), quoteTable(schema, referencedTable)]);
+  });
+}
+
 /** For servers that both have a JSON type, but can exchange documents only as text. */
 export function jsonRisks({ schema, name, columns }: TableDefinition, existing: TableDefinition | null): CodedError[] {
   return (existing?.columns ?? columns)

@@ -24,9 +24,11 @@ export function takesOnlyInserts(table: TableDefinition): boolean {
 
 export const hasFullText = ({ indexes }: TableDefinition): boolean => indexes.some(({ kind }) => kind === "fulltext");
 
+export const hasTransactions = (engine: string): boolean => /^(?:innodb|rocksdb|tokudb|ndb\w*)$/i.test(engine);
+
 /** Reads see the current rows, regardless of the transaction's snapshot. */
 export function ignoresSnapshots({ engine }: TableDefinition): boolean {
-  return !/^(?:innodb|rocksdb|tokudb|ndb\w*)$/i.test(engine ?? "innodb");
+  return !hasTransactions(engine ?? "innodb");
 }
 
 /** A row seen twice would be duplicated or rejected, so all rows are read from one snapshot. */
