@@ -12,7 +12,14 @@ import { isSkeinServer } from "../target/skein-server.ts";
 import { createFilterRisks } from "./core/filter-risks.ts";
 import { foreignCheckpoints } from "./core/foreign-checkpoints.ts";
 import { unloggedRisks, versionRisks } from "./core/generated-risks.ts";
-import { type DeleteLink, deleteLinks, keyOrderRisks, memberCascadeRisks, missedCascadeRisks } from "./core/missed-cascades.ts";
+import {
+  type DeleteLink,
+  deleteLinks,
+  keyOrderRisks,
+  memberCascadeRisks,
+  missedCascadeRisks,
+  virtualIndexRisks,
+} from "./core/missed-cascades.ts";
 import type { CheckProblem } from "./core/report.ts";
 import { routeRisks } from "./core/route-risks.ts";
 import { rowFilterProblems } from "./core/row-filters.ts";
@@ -122,6 +129,7 @@ export async function structureProblems(
           : []),
         ...(hasOwnCascades ? keyOrderRisks(own.definition, cascadesDiffer) : []),
         ...(cascadesDiffer ? memberCascadeRisks(own.definition) : []),
+        ...(replicates && !hasCascades && target.flavor === "mariadb" ? virtualIndexRisks(there ?? own.definition) : []),
         ...(replicates ? filterRisks(own.definition, there, hasCascades) : []),
       ];
       // A task that continues may have finished its copy.

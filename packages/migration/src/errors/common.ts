@@ -149,6 +149,12 @@ export const commonErrors = {
       `updates of ${table} are applied with foreign key checks because it has a cascading key, so one that changes its key to ${parent}, which the task does not migrate, will stop the task`,
     "Please add the parent table to the task, or drop that foreign key in the target.",
   ),
+  cascadeOverVirtual: check(
+    26152,
+    (table: string, index: string) =>
+      `MariaDB may corrupt index ${index} of ${table}, which has a computed value, if a cascade updates a row right after another change, as happens when replication catches up`,
+    "Please drop that index in the target until you switch over, or run CHECK TABLE there before you do, and ALTER TABLE ... FORCE if it fails.",
+  ),
   missedCascades: check(
     26133,
     (tables: string, reason: string) =>

@@ -555,3 +555,14 @@ test("a plain foreign key to a table that is left out is reported if its table h
   const blockAllowList = { ...usual.blockAllowList, ignoreTables: [{ schema: "d", table: "s" }] };
   expect(await doubtsOf({ ...usual, blockAllowList })).toMatchObject([{ code: 26151, detail: expect.stringContaining("`d`.`cart`") }]);
 });
+
+test.each([
+  ["ON UPDATE CASCADE", ["`computed`", "`hashed`"]],
+  ["ON DELETE SET NULL", ["`computed`", "`hashed`"]],
+  ["ON DELETE CASCADE", []],
+])("indexes that MariaDB may corrupt with %s are reported", async (rule, indexes) => {
+  const copied = `CREATE TABLE p (id INT PRIMARY KEY); CREATE TABLE c (p INT, n INT, v INT AS (n * 2), s INT AS (n * 3) STORED, url TEXT,
+    KEY computed (v), KEY (s), UNIQUE hashed (url), FOREIGN KEY (p) REFERENCES p (id) ${rule})`;
+  const warnings = await doubtsOf(await prepare(mariadb, other, { copied, logged: "DO 0" }));
+  expect(warnings.map(({ detail }) => /corrupt index (\S+)/.exec(detail)?.[1] ?? detail).sort()).toEqual(indexes);
+});

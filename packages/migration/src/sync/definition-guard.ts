@@ -19,7 +19,13 @@ import {
 } from "@skein/mysql";
 import type { FilterRisks } from "../check/core/filter-risks.ts";
 import { versionRisks } from "../check/core/generated-risks.ts";
-import { keyOrderRisks, memberCascadeRisks, missedCascadeRisks, staleDeleteRisks } from "../check/core/missed-cascades.ts";
+import {
+  keyOrderRisks,
+  memberCascadeRisks,
+  missedCascadeRisks,
+  staleDeleteRisks,
+  virtualIndexRisks,
+} from "../check/core/missed-cascades.ts";
 import { cascadeRisks, checkedKeyRisks, jsonRisks, memberRisks, partitionRisks, valueRisks } from "../check/core/value-risks.ts";
 import { readRoutedSchemas, schemaRisks } from "../check/schema-defaults.ts";
 import { writtenTableRisks } from "../check/target-contents.ts";
@@ -343,6 +349,7 @@ async function warningsOf(
     ...memberRisks(own.definition, there),
     ...(hasCascades || cascadesDiffer ? keyOrderRisks(own.definition, cascadesDiffer) : []),
     ...(cascadesDiffer ? memberCascadeRisks(own.definition) : []),
+    ...(!hasCascades && target.flavor === "mariadb" ? virtualIndexRisks(there) : []),
     ...(hasCascades
       ? staleDeleteRisks(own.definition)
       : [cascadeRisks, checkedKeyRisks].flatMap((risks) => risks(own.definition, (of, parent) => tables.isWanted(of, parent)))),

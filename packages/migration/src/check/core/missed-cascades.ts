@@ -5,7 +5,7 @@
  */
 
 import type { CodedError } from "@skein/base";
-import { quoteTable, type TableDefinition } from "@skein/mysql";
+import { quoteIdentifier, quoteTable, type TableDefinition } from "@skein/mysql";
 import { dmErrors } from "../../errors.ts";
 import { isCascading } from "../../sync/core/foreign-key-roles.ts";
 import { hasRowKey } from "./structure.ts";
@@ -71,4 +71,13 @@ export function staleDeleteRisks(table: TableDefinition): CodedError[] {
   const getsNull = table.foreignKeys.some(({ onDelete }) => onDelete?.toUpperCase() === "SET NULL");
   const reason = "without a key, the target does not find a row that one statement deletes together with its parent";
   return getsNull && !hasRowKey(table) ? [dmErrors.rowsInDoubt([quoteTable(table.schema, table.name), reason])] : [];
+}
+
+/** For a MariaDB target that repeats cascades. A long unique key is on a hidden virtual column. */
+export function virtualIndexRisks({ schema, name, foreignKeys, columns, indexes }: TableDefinition): CodedError[] {
+  if (!foreignKeys.some(({ onDelete, onUpdate }) => isCascading([onUpdate]) || /^SET/i.test(onDelete ?? ""))) return [];
+  const isVirtual = (column: string | null) => columns.some((each) => each.name === column && each.generated?.stored === false);
+  return indexes
+    .filter(({ kind, using, parts }) => (kind === "unique" && using === "hash") || parts.some(({ column }) => isVirtual(column)))
+    .map((index) => dmErrors.cascadeOverVirtual([quoteTable(schema, name), quoteIdentifier(index.name)]));
 }
