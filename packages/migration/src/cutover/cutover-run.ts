@@ -2,10 +2,10 @@
 import { type Timer, unlessAborted } from "@skein/base";
 import { serversOf } from "../compare/task-comparison.ts";
 import { asCodedError, dmErrors } from "../errors.ts";
+import { backSuffix } from "../filter/core/back-tables.ts";
 import { sourcesOfTask } from "../master/core/scheduler.ts";
 import { runningTask } from "../master/running-task.ts";
 import { type CutoverProgress, noProgress } from "./core/messages.ts";
-import { backSuffix } from "./core/reverse-task.ts";
 import { finish } from "./finish.ts";
 import { describeRecord, openRecord, type RecordStore } from "./record.ts";
 import type { RunContext } from "./run-context.ts";

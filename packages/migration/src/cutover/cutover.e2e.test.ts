@@ -141,7 +141,9 @@ test("a repeated cutover starts again if the application has gone on with the ol
 test("over and back, neither direction repeats the other's changes", async () => {
   const { source, target, dmctl, readOnly, untilEqual } = migration;
   await source.sql("CREATE EVENT shop.daily ON SCHEDULE EVERY 1 DAY DO DO 0; CREATE VIEW shop.stocks AS SELECT id FROM shop.item");
-  expect(await dmctl("cutover t --dry-run")).toMatch(/disable these events on the old side.*: daily/);
+  await source.sql("CREATE DATABASE kept; CREATE TABLE kept.audit (item INT, FOREIGN KEY (item) REFERENCES shop.item (id))");
+  expect(await dmctl("cutover t --dry-run")).toMatch(/disable these events on the old side.*: daily.*\n.*foreign keys: `kept`.`audit`/);
+  await source.sql("DROP DATABASE kept");
   await source.sql("BEGIN; INSERT INTO shop.item (id) VALUES (70); ROLLBACK");
   expect(await dmctl("cutover t", `test "$PPID $CUTOVER_PORT" = "${process.pid} ${target.port}"`)).toContain("Verdict: equal");
   await target.sql("CREATE TABLE store.stocks (id INT); DROP TABLE store.stocks"); // as a dump restores a view

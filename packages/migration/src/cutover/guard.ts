@@ -2,11 +2,11 @@
 import type { Message } from "@skein/rpc";
 import { parseTask } from "../config/task-yaml.ts";
 import { dmErrors } from "../errors.ts";
+import { backSuffix } from "../filter/core/back-tables.ts";
 import { sourcesOfTask } from "../master/core/scheduler.ts";
 import { answering, text } from "../master/request.ts";
 import type { MasterCall, MasterService, ServiceContext } from "../master/service-context.ts";
 import { prefixes } from "../wire/keys.ts";
-import { backSuffix } from "./core/reverse-task.ts";
 import { describeRecord, openRecord } from "./record.ts";
 
 export function withCutoverGuard(context: ServiceContext, service: MasterService): MasterService {

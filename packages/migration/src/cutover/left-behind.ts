@@ -4,6 +4,7 @@ import { listTables, type Pairing, type TablePlace } from "../compare/catalog.ts
 import { nameOf } from "../compare/core/compared-table.ts";
 import type { Server, Servers } from "../compare/servers.ts";
 import { textOf } from "../target/core/meta-tables.ts";
+import { readForeignKeys } from "../target/foreign-keys.ts";
 import { hiddenKinds } from "./core/privileges.ts";
 import type { OldAccount } from "./old-accounts.ts";
 
@@ -45,6 +46,14 @@ export async function enabledEvents(server: Server, pairings: readonly Pairing[]
   const sql = "SELECT EVENT_SCHEMA, EVENT_NAME FROM information_schema.EVENTS WHERE STATUS = 'ENABLED'";
   const tables = pairings.flatMap(({ sources }) => sources);
   return shown((await namesNextTo(tables, server, sql, signal)).toSorted());
+}
+
+/** The same for tables that are not migrated, but have a foreign key to one that is. */
+export async function outsideChildren({ pool }: Server, pairings: readonly Pairing[], signal: AbortSignal): Promise<string> {
+  const migrated = new Set(pairings.flatMap(({ sources }) => sources.map(nameOf)));
+  const keys = await readForeignKeys(pool, (schema, name) => nameOf({ schema, name }), signal);
+  const children = keys.filter(({ child, parent }) => migrated.has(parent) && !migrated.has(child)).map(({ child }) => child);
+  return shown([...new Set(children)].toSorted());
 }
 
 async function namesNextTo(tables: readonly TablePlace[], { index, pool }: Server, sql: string, signal: AbortSignal): Promise<string[]> {

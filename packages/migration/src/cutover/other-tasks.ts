@@ -1,10 +1,11 @@
 /** What else writes, or wrote, to the sides of a cutover. Its comparison sees only the task as it is now. */
 import type { Pairing } from "../compare/catalog.ts";
+import { backSuffix } from "../filter/core/back-tables.ts";
 import { selectionOf } from "../filter/core/table-selection.ts";
 import { isIdOfAny } from "../live/saved-scopes.ts";
 import { connect, metaName, rowsIfThere } from "../live/servers.ts";
 import { subtasksOf } from "../master/stored-configs.ts";
-import { backSourceId, backSuffix } from "./core/reverse-task.ts";
+import { backSourceId } from "./core/reverse-task.ts";
 import { openRecord } from "./record.ts";
 import type { RunContext } from "./run-context.ts";
 

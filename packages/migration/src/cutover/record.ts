@@ -2,9 +2,9 @@
 import { type Metastore, textOf } from "@skein/metastore";
 import type { LogMark } from "../compare/change-log.ts";
 import { dmErrors } from "../errors.ts";
+import { backSuffix } from "../filter/core/back-tables.ts";
 import { keys } from "../wire/keys.ts";
 import type { StoredPhase } from "./core/messages.ts";
-import { backSuffix } from "./core/reverse-task.ts";
 
 export interface CutoverRecord {
   readonly phase: StoredPhase;

@@ -13,6 +13,7 @@ import { sourceFromToml, sourceToToml, subtaskFromToml, subtaskToToml } from "..
 import type { SubtaskConfig } from "../config/subtask-config.ts";
 import { listSchemas } from "../copy/source.ts";
 import { dmErrors } from "../errors.ts";
+import { backSuffix } from "../filter/core/back-tables.ts";
 import { isSystemSchema } from "../filter/core/table-filter.ts";
 import { selectionOf } from "../filter/core/table-selection.ts";
 import { sourcesOfTask, workerOf } from "../master/core/scheduler.ts";
@@ -22,8 +23,8 @@ import { type NameFolding, nameFolding, readServerDefaults } from "../sync/serve
 import { createMetaSchema, textOf } from "../target/core/meta-tables.ts";
 import { isDenied } from "../target/target-errors.ts";
 import { lackingForSchemaChanges, lackingForWayBack } from "./core/privileges.ts";
-import { backSourceId, backSuffix, reverseSubtask, whyIrreversible } from "./core/reverse-task.ts";
-import { enabledEvents } from "./left-behind.ts";
+import { backSourceId, hasOneWayCollation, reverseSubtask, whyIrreversible } from "./core/reverse-task.ts";
+import { enabledEvents, outsideChildren } from "./left-behind.ts";
 import type { OldAccount } from "./old-accounts.ts";
 import { warnOfOtherWaysBack } from "./other-tasks.ts";
 import type { RunContext } from "./run-context.ts";
@@ -56,6 +57,18 @@ export async function checkWayBack(
   if (forChanges !== "") say(`Warning: a schema change would pause the way back, because the old side's account lacks ${forChanges}.`);
   const events = await enabledEvents(run.servers.at(0), pairings, signal);
   if (events !== "") say(`Warning: disable these events on the old side, where read_only may not stop them: ${events}.`);
+  const children = await outsideChildren(run.servers.at(0), pairings, signal);
+  if (children !== "")
+    say(
+      `Warning: the way back may cascade into these tables, which were not migrated, or stop at them. Drop their foreign keys: ${children}.`,
+    );
+  if (
+    !request.back &&
+    pairings.some(({ table }) => table?.sources.some(({ definition }) => hasOneWayCollation(definition, table.target.definition)))
+  )
+    say(
+      "Warning: give new tables a collation that both sides have. Those with a 0900 one cannot be joined to the old side's uca1400 tables.",
+    );
   warnOfOtherWaysBack(run, pairings);
   say(`After the switch, task ${oppositeName(run)} will replicate to the old side.`);
   return true;

@@ -566,3 +566,12 @@ test.each([
   const warnings = await doubtsOf(await prepare(mariadb, other, { copied, logged: "DO 0" }));
   expect(warnings.map(({ detail }) => /corrupt index (\S+)/.exec(detail)?.[1] ?? detail).sort()).toEqual(indexes);
 });
+
+test("a task for a whole server leaves out the checkpoints of its own way back", async () => {
+  const usual = await prepare(mariadb, other, { copied: "CREATE TABLE t (id INT PRIMARY KEY)", logged: "DO 0" });
+  await mariadb.sql(
+    "CREATE DATABASE dm_meta; CREATE TABLE dm_meta.`task-back_fence` (id INT); INSERT dm_meta.`task-back_fence` VALUES (1)",
+  );
+  await catchUp({ ...usual, blockAllowList: { doDbs: [], ignoreDbs: [], doTables: [], ignoreTables: [] } });
+  expect(await other.sql("SHOW TABLES FROM dm_meta LIKE '%back%'")).toEqual([]);
+});

@@ -1,12 +1,13 @@
 /** The task and source that replicate from the new side to the old one. */
 
 import { hexDigest } from "@skein/base";
+import type { TableDefinition } from "@skein/mysql";
 import type { Pairing, TablePlace } from "../../compare/catalog.ts";
 import { nameOf } from "../../compare/core/compared-table.ts";
 import type { RouteRule, SubtaskConfig } from "../../config/subtask-config.ts";
+import { backSuffix } from "../../filter/core/back-tables.ts";
 import { isPlainName } from "../../filter/core/name-pattern.ts";
 
-export const backSuffix = "-back";
 const sourceIdLengthMax = 32;
 
 export function backSourceId(task: string): string {
@@ -88,4 +89,10 @@ function route(from: Omit<TablePlace, "server">, to: Omit<TablePlace, "server">)
 /** A pattern that matches only this name. */
 function exactly(name: string): string {
   return isPlainName(name) ? name : `~^${name.replace(/[\\^$.*+?()[\]{}|]/g, "\\$&")}$`;
+}
+
+/** MySQL's nearest collation does not ignore trailing spaces, so it returns to MariaDB as another one. */
+export function hasOneWayCollation(old: TableDefinition, now: TableDefinition): boolean {
+  const has = ({ columns }: TableDefinition, kind: RegExp) => columns.some(({ type }) => kind.test(type.collation ?? ""));
+  return has(old, /_uca1400_(?!.*nopad)/) && has(now, /_0900_/);
 }
