@@ -236,8 +236,10 @@ export class DefinitionGuard {
     const missed = cascadesDiffer ? await this.#missedCascades(replication, target, signal) : [];
     this.#logNew(this.#cascadeWarnings, missed);
     this.#cascadeWarnings = missed;
-    for (const { place, mark, shown, isHidden } of read) {
+    for (const { place, mark, shown: found, isHidden } of read) {
       const key = keyOf(place.schema, place.name);
+      // A statement that was under way when the table was read may have shown it to be an online tool's.
+      const shown = replication.tables.isWanted(place.schema, place.name) ? found : null;
       if (this.#marked.get(key) !== mark) continue;
       const warnings =
         shown === null ? [] : await warningsOf(target, replication, shown, { serverVersion, hasCascades, cascadesDiffer }, signal);
