@@ -1,4 +1,5 @@
 /** Checks of table structures, as functions of what the servers printed. */
+
 import {
   type ColumnDefinition,
   type DdlDialect,
@@ -12,6 +13,7 @@ import {
   targetCreateTable,
 } from "@skein/mysql";
 import { addIndexes } from "../../copy/core/late-indexes.ts";
+import { hasFullText } from "../../copy/core/row-rules.ts";
 import { holdsAllValues } from "../../target/core/strictness.ts";
 import type { CheckProblem } from "./report.ts";
 
@@ -82,7 +84,7 @@ export function sqlServerProblems(table: TableDefinition): CheckProblem[] {
     partitions: table.partitioning !== undefined && !/^SYSTEM_TIME\b/i.test(table.partitioning),
     [`the engine ${table.engine}`]: /^(?:csv|blackhole|mrg_myisam|federated)$/i.test(table.engine ?? ""),
     "the type vector": table.columns.some(({ type }) => type.name === "vector"),
-    "a full-text index": table.indexes.some(({ kind }) => kind === "fulltext"),
+    "a full-text index": hasFullText(table),
     "an index on an expression": table.indexes.some(({ parts }) => parts.some(({ column }) => column === null)),
   };
   return Object.entries(features)

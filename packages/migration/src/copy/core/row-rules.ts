@@ -22,7 +22,7 @@ export function takesOnlyInserts(table: TableDefinition): boolean {
   return hasPeriodKey || columns.some(isRowStart);
 }
 
-export const hasFullText = ({ indexes }: TableDefinition): boolean => indexes.some(({ kind }) => kind === "fulltext");
+export const hasFullText = ({ indexes }: Pick<TableDefinition, "indexes">): boolean => indexes.some(({ kind }) => kind === "fulltext");
 
 export const hasTransactions = (engine: string): boolean => /^(?:innodb|rocksdb|tokudb|ndb\w*)$/i.test(engine);
 

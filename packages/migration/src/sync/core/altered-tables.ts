@@ -1,4 +1,5 @@
 /** The tables whose rows are to be compared, because each server has changed them by itself, or because it is their turn. */
+
 import {
   type AlterChange,
   type AlterTable,
@@ -8,6 +9,7 @@ import {
   type QueryEvent,
   type TableDefinition,
 } from "@skein/mysql";
+import { hasFullText } from "../../copy/core/row-rules.ts";
 import { keyOf } from "./table-key.ts";
 import { isConstant } from "./tool-difference.ts";
 import type { PlaceName } from "./written-statement.ts";
@@ -94,7 +96,7 @@ export function tookLong({ executionSeconds }: Pick<QueryEvent, "executionSecond
 
 /** Only InnoDB adds or drops a column or an index in place, and not always if the table has a full-text index. */
 export function isOftenCopied({ engine = "InnoDB", indexes }: TableDefinition): boolean {
-  return engine.toLowerCase() !== "innodb" || indexes.some(({ kind }) => kind === "fulltext");
+  return engine.toLowerCase() !== "innodb" || hasFullText({ indexes });
 }
 
 function rebuilds(change: AlterChange, before: TableDefinition, after: TableDefinition): boolean {

@@ -1,10 +1,12 @@
 /** The only input of checkers and schedulers: the cluster, configuration, rules and operators in progress. */
+
 import type { Random } from "@skein/base";
 import type { ClusterView, PeerId, RegionId, RegionView, StoreId, StoreView } from "../../core/model.ts";
 import { labelValue } from "../../rules/core/store-labels.ts";
 import type { LabelProperty, ReplicationConfig, ScheduleConfig } from "../../server/config/core/items.ts";
 import type { TargetRole } from "./builder.ts";
 import type { OperatorController } from "./controller.ts";
+import type { ScoreOptions } from "./store-facts.ts";
 import type { StoreLimits } from "./store-limits.ts";
 
 /** A change of a region that its rules ask for. */
@@ -56,4 +58,8 @@ export interface ScheduleContext {
 /** A label property says that leaders are not wanted on such stores. */
 export function rejectsLeaders(context: Pick<ScheduleContext, "labelProperty">, store: StoreView): boolean {
   return (context.labelProperty["reject-leader"] ?? []).some(({ key, value }) => labelValue(store, key) === value);
+}
+
+export function formulaOf({ schedule }: ScheduleContext): ScoreOptions {
+  return { version: schedule.regionScoreFormulaVersion, highSpaceRatio: schedule.highSpaceRatio, lowSpaceRatio: schedule.lowSpaceRatio };
 }

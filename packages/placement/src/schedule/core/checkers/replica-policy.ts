@@ -5,7 +5,7 @@
 import type { RegionView, StoreId, StoreView } from "../../../core/model.ts";
 import { compareLocation, scoreAmong } from "../../../rules/core/store-labels.ts";
 import { currentTarget } from "../builder.ts";
-import type { PlacementChange, PlacementPolicy, ScheduleContext } from "../context.ts";
+import { formulaOf, type PlacementChange, type PlacementPolicy, type ScheduleContext } from "../context.ts";
 import { regionTarget } from "../filters.ts";
 import { isDown, leaderStore, learners, peerOn, voters } from "../regions.ts";
 import { isStoreDown, isTiFlash, regionScore } from "../store-facts.ts";
@@ -29,18 +29,13 @@ export function createReplicaPolicy(contextOf: () => ScheduleContext): Placement
       if (isTiFlash(store) || peerOn(region.meta, store.meta.id) !== null) continue;
       if (regionTarget(context, store) !== null) continue;
       if (levels.length > 0 && others.some((other) => compareLocation(store, other, levels) === -1)) continue;
-      const score = [scoreAmong(store, others, locationLabels), regionScore(store, scoring(context))] as const;
+      const score = [scoreAmong(store, others, locationLabels), regionScore(store, formulaOf(context))] as const;
       if (score[0] > bestScore[0] || (score[0] === bestScore[0] && score[1] < bestScore[1])) {
         best = store;
         bestScore = score;
       }
     }
     return best;
-  }
-
-  function scoring(context: ScheduleContext) {
-    const { regionScoreFormulaVersion, highSpaceRatio, lowSpaceRatio } = context.schedule;
-    return { version: regionScoreFormulaVersion, highSpaceRatio, lowSpaceRatio };
   }
 
   function change(description: string, region: RegionView, edit: (target: ReturnType<typeof currentTarget>) => void): PlacementChange {
@@ -141,7 +136,7 @@ export function createReplicaPolicy(contextOf: () => ScheduleContext): Placement
         (a, b) =>
           score(a) - score(b) ||
           Number(a.meta.id === lead) - Number(b.meta.id === lead) ||
-          regionScore(b, scoring(context)) - regionScore(a, scoring(context)),
+          regionScore(b, formulaOf(context)) - regionScore(a, formulaOf(context)),
       )[0] ?? null
     );
   }

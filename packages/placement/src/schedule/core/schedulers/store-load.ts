@@ -1,16 +1,12 @@
 /** Which stores are the most loaded, and whether moving a peer between two of them brings them closer. */
 import type { StoreView } from "../../../core/model.ts";
-import type { ScheduleContext } from "../context.ts";
-import { regionScore, type ScoreOptions, sizeScore } from "../store-facts.ts";
+import { formulaOf, type ScheduleContext } from "../context.ts";
+import { regionScore, sizeScore } from "../store-facts.ts";
 
 const mib = 1024 ** 2;
 
 /** How far a store's free space may be off: logs, compactions and other programs change it between heartbeats. */
 const spaceNoiseMib = 1024;
-
-function formulaOf({ schedule }: ScheduleContext): ScoreOptions {
-  return { version: schedule.regionScoreFormulaVersion, highSpaceRatio: schedule.highSpaceRatio, lowSpaceRatio: schedule.lowSpaceRatio };
-}
 
 /** A region counts as at least 1 MiB, so that the unmeasured regions of a new cluster are balanced by count. */
 function counted(store: StoreView): StoreView {
