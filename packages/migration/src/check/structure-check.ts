@@ -6,20 +6,12 @@ import { whereOf } from "../copy/core/extra-args.ts";
 import { logsCascades } from "../copy/source.ts";
 import { dmErrors } from "../errors.ts";
 import { routedTables, selectionOf } from "../filter/core/table-selection.ts";
-import { commentVersion, losesJsonTypes, nameFolding, readServerDefaults } from "../sync/server-defaults.ts";
+import { commentVersion, nameFolding, readServerDefaults } from "../sync/server-defaults.ts";
 import { crossShardCascades } from "../target/core/definition-differences.ts";
 import { isSkeinServer } from "../target/skein-server.ts";
 import { createFilterRisks } from "./core/filter-risks.ts";
 import { foreignCheckpoints } from "./core/foreign-checkpoints.ts";
-import { unloggedRisks, versionRisks } from "./core/generated-risks.ts";
-import {
-  type DeleteLink,
-  deleteLinks,
-  keyOrderRisks,
-  memberCascadeRisks,
-  missedCascadeRisks,
-  virtualIndexRisks,
-} from "./core/missed-cascades.ts";
+import { type DeleteLink, deleteLinks, missedCascadeRisks } from "./core/missed-cascades.ts";
 import type { CheckProblem } from "./core/report.ts";
 import { routeRisks } from "./core/route-risks.ts";
 import { rowFilterProblems } from "./core/row-filters.ts";
@@ -31,15 +23,14 @@ import {
   targetProblems,
   unevenShardProblems,
 } from "./core/structure.ts";
-import { cascadeRisks, checkedKeyRisks, jsonRisks, partitionRisks, valueRisks } from "./core/value-risks.ts";
 import { outsideUnionRisks } from "./outside-unions.ts";
 import { type RoutedSchema, readRoutedSchemas, schemaRisks } from "./schema-defaults.ts";
 import { serverRisks } from "./server-risks.ts";
 import { overruledEntries, readTables, type Source, unmatchedEntries } from "./source-facts.ts";
 import { switchedCheckRisks } from "./source-programs.ts";
 import { strayTableRisks } from "./stray-tables.ts";
+import { tableRisks } from "./table-risks.ts";
 import { begunTables, earlierCopyRisks, leftoverRisks, outsideChildRisks, writtenTableRisks } from "./target-contents.ts";
-import { unknownZoneRisks } from "./unknown-zones.ts";
 
 const warning = ({ message }: { readonly message: string }): CheckProblem => ({ severity: "warn", short_error: message });
 
@@ -72,6 +63,7 @@ export async function structureProblems(
   const version = commentVersion(target.serverVersion);
   const isSkein = await isSkeinServer(target, signal);
   const charsets = new Set((await target.query("SHOW CHARACTER SET", signal)).rows.map(([name]) => name ?? ""));
+  const targetLogsCascades = await logsCascades(target, signal);
   for (const source of sources) {
     const { subtask, connection, tables } = source;
     for (const entry of await unmatchedEntries(source, signal))
@@ -90,15 +82,19 @@ export async function structureProblems(
     );
     const begun = continues ? await begunTables(source, target, signal) : null;
     const hasCascades = await logsCascades(connection, signal);
-    const hasOwnCascades = hasCascades || (await logsCascades(target, signal));
-    const cascadesDiffer = replicates && !hasCascades && hasOwnCascades;
-    if (cascadesDiffer) links.push(...deleteLinks(definitions));
+    if (replicates && !hasCascades && targetLogsCascades) links.push(...deleteLinks(definitions));
     if (replicates && !hasCascades) problems.push(...(await switchedCheckRisks(connection, definitions, signal)).map(warning));
     if (replicates) problems.push(...(await outsideUnionRisks(source, signal)).map(warning));
     const selection = selectionOf(subtask);
     if (subtask.mode !== "dump") schemas.push(...(await readRoutedSchemas(connection, selection, subtask.metaSchema, signal)));
     const isMigrated = (schema: string, table: string) => selection.filter.tableAllowed(schema, table);
     const filterRisks = createFilterRisks({ ...subtask, where: whereOf(subtask) }, isMigrated);
+    const migration = {
+      source: connection,
+      target,
+      logsCascades: { source: hasCascades, target: targetLogsCascades },
+      replication: replicates ? { isMigrated, filterRisks } : null,
+    };
     for (const [index, own] of routed.entries()) {
       const { schema, table, extracted } = own.route;
       if (own.definition === null) {
@@ -118,19 +114,7 @@ export async function structureProblems(
       const crossing = there !== null && replicates ? crossShardCascades(own.definition, there, selection.router) : [];
       const risks = [
         ...crossing.map((cascade) => dmErrors.definitionDiffers([quoteTable(own.schema, own.table), [cascade]])),
-        ...valueRisks(own.definition, there, target.isTiDB, connection.flavor !== target.flavor),
-        ...(connection.flavor === "mysql" || (target.flavor === "mysql" && !target.isTiDB) ? partitionRisks(own.definition, there) : []),
-        ...(await unknownZoneRisks(target, there ?? own.definition, signal)),
-        ...versionRisks(own.definition, there, connection, target),
-        ...(replicates ? unloggedRisks(own.definition, there, connection) : []),
-        ...(losesJsonTypes(connection, target) ? jsonRisks(own.definition, there) : []),
-        ...(replicates && !hasCascades
-          ? [...cascadeRisks(own.definition, isMigrated), ...checkedKeyRisks(own.definition, isMigrated)]
-          : []),
-        ...(hasOwnCascades ? keyOrderRisks(own.definition, cascadesDiffer) : []),
-        ...(cascadesDiffer ? memberCascadeRisks(own.definition) : []),
-        ...(replicates && !hasCascades && target.flavor === "mariadb" ? virtualIndexRisks(there ?? own.definition) : []),
-        ...(replicates ? filterRisks(own.definition, there, hasCascades) : []),
+        ...(await tableRisks(own.definition, there, migration, signal)),
       ];
       // A task that continues may have finished its copy.
       if (there === null && (isFresh || continues) && (dialect !== connection.flavor || version < commentVersion(connection.serverVersion)))

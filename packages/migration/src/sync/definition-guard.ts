@@ -18,18 +18,11 @@ import {
   type TableDefinition,
 } from "@skein/mysql";
 import type { FilterRisks } from "../check/core/filter-risks.ts";
-import { versionRisks } from "../check/core/generated-risks.ts";
-import {
-  keyOrderRisks,
-  memberCascadeRisks,
-  missedCascadeRisks,
-  staleDeleteRisks,
-  virtualIndexRisks,
-} from "../check/core/missed-cascades.ts";
-import { cascadeRisks, checkedKeyRisks, jsonRisks, memberRisks, partitionRisks, valueRisks } from "../check/core/value-risks.ts";
+import { missedCascadeRisks } from "../check/core/missed-cascades.ts";
+import { memberRisks } from "../check/core/value-risks.ts";
 import { readRoutedSchemas, schemaRisks } from "../check/schema-defaults.ts";
+import { type Migration, tableRisks } from "../check/table-risks.ts";
 import { writtenTableRisks } from "../check/target-contents.ts";
-import { unknownZoneRisks } from "../check/unknown-zones.ts";
 import { compareDefinition, type Shown, showTable } from "../compare/definitions.ts";
 import { tableKind, takesSequences } from "../copy/core/row-rules.ts";
 import { listTables, logsCascades } from "../copy/source.ts";
@@ -45,7 +38,7 @@ import { misreadColumns } from "./core/misread-columns.ts";
 import { keyOf } from "./core/table-key.ts";
 import type { PlaceName } from "./core/written-statement.ts";
 import type { RowWarnings } from "./row-warnings.ts";
-import { losesJsonTypes, type NameFolding } from "./server-defaults.ts";
+import type { NameFolding } from "./server-defaults.ts";
 import type { Tables } from "./tables.ts";
 import { warnOfUnloggedTables } from "./unlogged-tables.ts";
 import { watchTarget } from "./watch-target.ts";
@@ -62,14 +55,6 @@ export interface Replication {
   readonly tracked: (schema: string, table: string) => TableDefinition | null;
   readonly filterRisks: FilterRisks;
   readonly hasApplied: (position: Position) => boolean;
-}
-
-interface SourceFacts {
-  readonly serverVersion: string;
-  /** Its binlog has them. */
-  readonly hasCascades: boolean;
-  /** It leaves them to InnoDB, and the target does not. */
-  readonly cascadesDiffer: boolean;
 }
 
 type Endpoints = Readonly<Record<"source" | "target", MysqlEndpoint>>;
@@ -229,11 +214,11 @@ export class DefinitionGuard {
 
   async #round(replication: Replication, withWarned: boolean, routine: readonly PlaceName[], signal: AbortSignal): Promise<void> {
     const schemasMark = this.#schemasMark;
-    const { read, schemas, end, hasCascades, serverVersion } = await this.#readSource(replication, withWarned, routine, signal);
+    const { read, schemas, end, hasCascades, source } = await this.#readSource(replication, withWarned, routine, signal);
     await this.#untilApplied(replication, end, signal);
     await using target = await this.#connect("target", signal);
-    const cascadesDiffer = !hasCascades && (await logsCascades(target, signal));
-    const missed = cascadesDiffer ? await this.#missedCascades(replication, target, signal) : [];
+    const servers = { source, target, logsCascades: { source: hasCascades, target: await logsCascades(target, signal) } };
+    const missed = !hasCascades && servers.logsCascades.target ? await this.#missedCascades(replication, target, signal) : [];
     this.#logNew(this.#cascadeWarnings, missed);
     this.#cascadeWarnings = missed;
     for (const { place, mark, shown: found, isHidden } of read) {
@@ -241,8 +226,7 @@ export class DefinitionGuard {
       // A statement that was under way when the table was read may have shown it to be an online tool's.
       const shown = replication.tables.isWanted(place.schema, place.name) ? found : null;
       if (this.#marked.get(key) !== mark) continue;
-      const warnings =
-        shown === null ? [] : await warningsOf(target, replication, shown, { serverVersion, hasCascades, cascadesDiffer }, signal);
+      const warnings = shown === null ? [] : await warningsOf(servers, replication, shown, signal);
       if (this.#marked.get(key) !== mark) continue;
       this.#marked.delete(key);
       if (isHidden && replication.tracked(place.schema, place.name) !== null)
@@ -306,7 +290,8 @@ export class DefinitionGuard {
     const withSchemas = this.#schemasMark !== null || (withWarned && this.#schemaWarnings.length > 0);
     const schemas = !withSchemas ? null : isSharded ? [] : await readRoutedSchemas(source, replication, target.metaSchema, signal, textOf);
     const hasCascades = await tables.hasLoggedCascades(source, signal);
-    return { read, schemas, hasCascades, serverVersion: source.serverVersion, end: await currentPosition(source, signal) };
+    const { flavor, serverVersion, isTiDB } = source;
+    return { read, schemas, hasCascades, source: { flavor, serverVersion, isTiDB }, end: await currentPosition(source, signal) };
   }
 
   /** Servers print the default of a TIMESTAMP in the session's zone. */
@@ -328,12 +313,12 @@ export class DefinitionGuard {
 }
 
 async function warningsOf(
-  target: Connection,
+  servers: Omit<Migration, "replication">,
   { router, tables, filterRisks, foldName, tracked }: Replication,
   own: Shown,
-  { serverVersion, hasCascades, cascadesDiffer }: SourceFacts,
   signal: AbortSignal,
 ): Promise<CodedError[]> {
+  const { target } = servers;
   const { schema, name } = own.definition;
   if (tableKind(own.definition) === "sequence" && !takesSequences(target)) return [dmErrors.sequenceOmitted([quoteTable(schema, name)])];
   const { there, warning } = await compareDefinition(own, target, { router, foldName }, signal);
@@ -341,20 +326,7 @@ async function warningsOf(
   const misread = misreadColumns(tracked(schema, name) ?? own.definition, own.definition, own.flavor);
   if (misread.length > 0) warnings.push(dmErrors.outdatedStructure([quoteTable(schema, name), misread.join(", ")]));
   if (there === null) return warnings;
-  return [
-    ...warnings,
-    ...valueRisks(own.definition, there, target.isTiDB, own.flavor !== target.flavor),
-    ...(own.flavor === "mysql" || (target.flavor === "mysql" && !target.isTiDB) ? partitionRisks(own.definition, there) : []),
-    ...(await unknownZoneRisks(target, there, signal)),
-    ...versionRisks(own.definition, there, { flavor: own.flavor, serverVersion }, target),
-    ...(losesJsonTypes({ flavor: own.flavor, serverVersion, isTiDB: false }, target) ? jsonRisks(own.definition, there) : []),
-    ...memberRisks(own.definition, there),
-    ...(hasCascades || cascadesDiffer ? keyOrderRisks(own.definition, cascadesDiffer) : []),
-    ...(cascadesDiffer ? memberCascadeRisks(own.definition) : []),
-    ...(!hasCascades && target.flavor === "mariadb" ? virtualIndexRisks(there) : []),
-    ...(hasCascades
-      ? staleDeleteRisks(own.definition)
-      : [cascadeRisks, checkedKeyRisks].flatMap((risks) => risks(own.definition, (of, parent) => tables.isWanted(of, parent)))),
-    ...filterRisks(own.definition, there, hasCascades),
-  ];
+  const replication = { isMigrated: (of: string, table: string) => tables.isWanted(of, table), filterRisks };
+  const risks = await tableRisks(own.definition, there, { ...servers, replication }, signal);
+  return [...warnings, ...risks, ...memberRisks(own.definition, there)];
 }

@@ -1,0 +1,62 @@
+/** What may make one table differ in the target. The precheck asks before a start, and replication after each change of the table. */
+
+import type { CodedError } from "@skein/base";
+import type { Connection, TableDefinition } from "@skein/mysql";
+import { losesJsonTypes } from "../sync/server-defaults.ts";
+import type { FilterRisks } from "./core/filter-risks.ts";
+import { unloggedRisks, versionRisks } from "./core/generated-risks.ts";
+import { keyOrderRisks, memberCascadeRisks, staleDeleteRisks, virtualIndexRisks } from "./core/missed-cascades.ts";
+import { cascadeRisks, checkedKeyRisks, jsonRisks, partitionRisks, valueRisks } from "./core/value-risks.ts";
+import { unknownZoneRisks } from "./unknown-zones.ts";
+
+export interface Migration {
+  readonly source: Pick<Connection, "flavor" | "serverVersion" | "isTiDB">;
+  readonly target: Connection;
+  /** Which servers log their cascades, since they do not leave them to InnoDB. */
+  readonly logsCascades: Readonly<Record<"source" | "target", boolean>>;
+  /** Null for a task that does not replicate. */
+  readonly replication: Replication | null;
+}
+
+interface Replication {
+  readonly isMigrated: (schema: string, table: string) => boolean;
+  readonly filterRisks: FilterRisks;
+}
+
+/** `there` is null if the target has no such table yet. */
+export async function tableRisks(
+  own: TableDefinition,
+  there: TableDefinition | null,
+  migration: Migration,
+  signal: AbortSignal,
+): Promise<CodedError[]> {
+  const { source, target, logsCascades, replication } = migration;
+  const hasMysql = source.flavor === "mysql" || (target.flavor === "mysql" && !target.isTiDB);
+  const cascadesDiffer = replication !== null && !logsCascades.source && logsCascades.target;
+  return [
+    ...valueRisks(own, there, target.isTiDB, source.flavor !== target.flavor),
+    ...(hasMysql ? partitionRisks(own, there) : []),
+    ...(await unknownZoneRisks(target, there ?? own, signal)),
+    ...versionRisks(own, there, source, target),
+    ...(losesJsonTypes(source, target) ? jsonRisks(own, there) : []),
+    ...(logsCascades.source || logsCascades.target ? keyOrderRisks(own, cascadesDiffer) : []),
+    ...(replication === null ? [] : replicationRisks(own, there, migration, replication)),
+  ];
+}
+
+function replicationRisks(
+  own: TableDefinition,
+  there: TableDefinition | null,
+  { source, target, logsCascades }: Migration,
+  { isMigrated, filterRisks }: Replication,
+): CodedError[] {
+  const risks = [...unloggedRisks(own, there, source), ...filterRisks(own, there, logsCascades.source)];
+  if (logsCascades.source) return [...staleDeleteRisks(own), ...risks];
+  return [
+    ...cascadeRisks(own, isMigrated),
+    ...checkedKeyRisks(own, isMigrated),
+    ...(logsCascades.target ? memberCascadeRisks(own) : []),
+    ...(target.flavor === "mariadb" ? virtualIndexRisks(there ?? own) : []),
+    ...risks,
+  ];
+}
