@@ -16,6 +16,7 @@ import { dmErrors } from "../errors.ts";
 import { compilePattern } from "../filter/core/name-pattern.ts";
 import { createOnlineTables } from "../filter/core/online-ddl.ts";
 import { createTableFilter } from "../filter/core/table-filter.ts";
+import { selectionOf } from "../filter/core/table-selection.ts";
 import { mayRead } from "../live/servers.ts";
 import { type Grants, parseGrants } from "./core/grants.ts";
 
@@ -53,7 +54,7 @@ export async function open(world: World, config: DbConfig, scope: "upstream" | "
 }
 
 export async function readSource(subtask: SubtaskConfig, connection: Connection, signal: AbortSignal): Promise<Source> {
-  const filter = createTableFilter(subtask.blockAllowList, { caseSensitive: subtask.caseSensitive });
+  const { filter } = selectionOf(subtask);
   const online = subtask.onlineDdl ? createOnlineTables(subtask.shadowTableRules, subtask.trashTableRules) : null;
   const { rows } = await connection.query(tableNamesSql, signal);
   const shadowTables: string[] = [];
@@ -125,7 +126,7 @@ export async function unmatchedEntries({ subtask, connection, tables }: Source, 
 
 /** The task's schemas that the account may not read as a whole, so that the server may hide tables of them. */
 export async function unreadableSchemas({ subtask, connection, grants }: Source, signal: AbortSignal): Promise<string[]> {
-  const filter = createTableFilter(subtask.blockAllowList, subtask);
+  const { filter } = selectionOf(subtask);
   if (grants.has("SELECT")) return grants.schemasWithout("SELECT").filter((schema) => filter.schemaAllowed(schema));
   const { rows } = await connection.query("SELECT SCHEMA_NAME FROM information_schema.SCHEMATA ORDER BY 1", signal);
   const unreadable: string[] = [];

@@ -8,7 +8,7 @@ import { routedTables, selectionOf } from "../filter/core/table-selection.ts";
 import { loadScopes } from "../live/saved-scopes.ts";
 import { hasRows, metaName } from "../live/servers.ts";
 import type { NameFolding } from "../sync/server-defaults.ts";
-import { readForeignKeys } from "../target/foreign-keys.ts";
+import { keysFromOutside, readForeignKeys } from "../target/foreign-keys.ts";
 import { cutoverKey, warningQuery } from "../target/row-warning-store.ts";
 import type { Source } from "./source-facts.ts";
 
@@ -57,9 +57,7 @@ export async function outsideChildRisks(
   signal: AbortSignal,
 ): Promise<CodedError[]> {
   const own = new Set([...written].map(fold));
-  const keys = (await readForeignKeys(target, quoteTable, signal, String)).filter(
-    ({ child, parent }) => own.has(fold(parent)) && !own.has(fold(child)),
-  );
+  const keys = keysFromOutside(await readForeignKeys(target, quoteTable, signal, String), (table) => own.has(fold(table)));
   await limitLockWaits(target, signal);
   const risks: CodedError[] = [];
   for (const [child, parent] of new Map(keys.map((key) => [key.child, key.parent])))

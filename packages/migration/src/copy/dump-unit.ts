@@ -5,7 +5,8 @@ import { type Connection, type Position, quoteIdentifier } from "@skein/mysql";
 import type { SubtaskConfig } from "../config/subtask-config.ts";
 import { endpointOf } from "../endpoint.ts";
 import { dmErrors, isServerFault } from "../errors.ts";
-import { createTableFilter, type TableFilter } from "../filter/core/table-filter.ts";
+import type { TableFilter } from "../filter/core/table-filter.ts";
+import { selectionOf } from "../filter/core/table-selection.ts";
 import { createdSecondsOf, readSourceLog } from "../relay/source-log.ts";
 import { foldedKeyOf } from "../sync/core/table-key.ts";
 import { hasJsonTable } from "../sync/server-defaults.ts";
@@ -18,7 +19,7 @@ import { dataSummary, dumpFileName, formatMetadata } from "./core/dump-files.ts"
 import { createRowEncoder } from "./core/encode-rows.ts";
 import { argumentsOf, askedTables, type DumperArguments } from "./core/extra-args.ts";
 import { etaSeconds, openTotal, RateMeter } from "./core/rate.ts";
-import { ignoresSnapshots } from "./core/row-rules.ts";
+import { lacksTransactions } from "./core/row-rules.ts";
 import { definitionToDump, refuseChangedTables } from "./dump-changes.ts";
 import type { DumpFolder, DumpWriter } from "./dump-folder.ts";
 import { exactFloatDefaults } from "./float-defaults.ts";
@@ -120,7 +121,7 @@ class DumpUnit implements Unit {
     const asked = argumentsOf(this.#config);
     await folder.claim(this.#config.sourceId);
     const started = timeText(clock.nowMs());
-    const filter = askedTables(asked, createTableFilter(this.#config.blockAllowList, this.#config));
+    const filter = askedTables(asked, selectionOf(this.#config).filter);
     await using control = await openSource(this.#world, this.#config.from, signal);
     await using snapshot = await this.#openSnapshot(control, filter, asked, signal);
     const { position } = snapshot;
@@ -215,7 +216,7 @@ class DumpUnit implements Unit {
     const create = withReferenceSystems(exact, await referenceSystems(connection, source, signal));
     await folder.write(dumpFileName({ kind: "table", schema, table }), `${fileHead}SET FOREIGN_KEY_CHECKS=0;\n${create};\n`);
     if (kind === "merge") return; // its rows are those of other tables
-    this.#hasOtherEngines ||= kind === "table" && ignoresSnapshots(source.definition);
+    this.#hasOtherEngines ||= kind === "table" && lacksTransactions(source.definition);
     const columns = copyColumns(source.definition, null, [], { isJsonExact: hasJsonTable(connection), isInAnyZone: where !== null });
     if ("missing" in columns) return;
     const encoder = createRowEncoder(columns.encoded, {

@@ -21,7 +21,7 @@ import { createCopyStore, createCopyTables, saveAll } from "./copy-store.ts";
 import { type DumpMetadata, isOfReplica, isOwnDump, parseMetadata } from "./core/dump-files.ts";
 import { inexactValues } from "./core/inexact-values.ts";
 import { etaSeconds, RateMeter } from "./core/rate.ts";
-import { ignoresSnapshots, tableKind } from "./core/row-rules.ts";
+import { lacksTransactions, tableKind } from "./core/row-rules.ts";
 import { countDumpedRows, mayDoubleRows, warnOfDoubledRows } from "./doubled-rows.ts";
 import { readDumpContents } from "./dump-contents.ts";
 import { isOwnerFile, ownerFile } from "./dump-folder.ts";
@@ -366,7 +366,7 @@ class LoadUnit implements Unit {
 
 /** The table's rows may have changes up to here. */
 function readUntil({ position, after, afterOtherEngines }: DumpMetadata, definition: TableDefinition): Position {
-  return (tableKind(definition) === "table" && ignoresSnapshots(definition) ? afterOtherEngines : null) ?? after ?? position;
+  return (tableKind(definition) === "table" && lacksTransactions(definition) ? afterOtherEngines : null) ?? after ?? position;
 }
 
 /** Not stored: if the task goes on to replicate, that brings the tables to one moment. */

@@ -13,7 +13,7 @@ import { type CopyRun, type CopyTable, isMerged, move, referenceKey } from "./co
 import { chunkKey } from "./core/chunk-plan.ts";
 import type { Consistency } from "./core/extra-args.ts";
 import { isLoggedInPart } from "./core/row-image.ts";
-import { ignoresSnapshots, needsOneMoment } from "./core/row-rules.ts";
+import { lacksTransactions, needsOneMoment } from "./core/row-rules.ts";
 import { outOfMoment, sharedSnapshots, snapshotGroups, type TableFacts } from "./core/snapshot-groups.ts";
 import { isRead } from "./core/table-state.ts";
 import { readDefinitions } from "./read-definitions.ts";
@@ -56,7 +56,7 @@ export async function planSnapshots(
     if (source === null) continue;
     for (const key of source.definition.foreignKeys)
       run.referenced.add(referenceKey(key.referencedSchema ?? table.schema, key.referencedTable, key.referencedColumns[0]));
-    const isLocked = consistency !== "none" && ignoresSnapshots(source.definition);
+    const isLocked = consistency !== "none" && lacksTransactions(source.definition);
     const own = factsOf(table, source, keysMatter);
     const cannotReplay = async () =>
       (isUnread(table) && isLoggedInPart(source.definition, rowImage)) || (await replayMayGoWrong(run, table, source, connection, signal));
@@ -165,9 +165,9 @@ async function replayMayGoWrong(
   if (!isUnread(table)) return false;
   const key = await targetKey(run.target, definition, table.route, signal);
   if (key === "fitting" || (key === "none" ? run.config.mode === "full" : await isMerged(run, table, signal))) return false;
-  if (run.flavor === "mariadb" && !ignoresSnapshots(definition)) return true;
+  if (run.flavor === "mariadb" && !lacksTransactions(definition)) return true;
   const grants = await sourceWork(() => readGrants(connection, signal), signal);
-  return grants.has("LOCK TABLES", table.schema) || (grants.has("RELOAD") && !ignoresSnapshots(definition));
+  return grants.has("LOCK TABLES", table.schema) || (grants.has("RELOAD") && !lacksTransactions(definition));
 }
 
 /** Neither finished nor begun outside a snapshot. */

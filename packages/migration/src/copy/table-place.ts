@@ -9,7 +9,7 @@ import { asksForOtherTable } from "../next-step.ts";
 import { storeWarning } from "../target/row-warning-store.ts";
 import { refusalIn } from "../target/target-errors.ts";
 import { type CopyRun, type CopyTable, isMerged, move, referenceKey, saveRow, sharing } from "./copy-run.ts";
-import { ignoresSnapshots } from "./core/row-rules.ts";
+import { lacksTransactions } from "./core/row-rules.ts";
 import { isRead } from "./core/table-state.ts";
 import { mayDoubleRows, warnOfDoubledRows } from "./doubled-rows.ts";
 import { emptiedTables } from "./emptied-tables.ts";
@@ -132,7 +132,7 @@ async function hasOthersRows(run: CopyRun, table: CopyTable, signal: AbortSignal
   if (hadRows === true && !isTargetOurs) return await isFilled(run, table, signal);
   const found = state === "copying" ? await readTargetTable(run.target, table.route, signal) : null;
   // Other engines keep the rows of a chunk that was not committed.
-  if (found === null || ignoresSnapshots(found.definition)) return false;
+  if (found === null || lacksTransactions(found.definition)) return false;
   const { rows } = await run.target.query(`SELECT 1 FROM ${targetName(table.route)} LIMIT 1 OFFSET ${table.rows}`, signal);
   return rows.length > 0;
 }

@@ -4,7 +4,7 @@ import { listTables, type Pairing, type TablePlace } from "../compare/catalog.ts
 import { nameOf } from "../compare/core/compared-table.ts";
 import type { Server, Servers } from "../compare/servers.ts";
 import { textOf } from "../target/core/meta-tables.ts";
-import { readForeignKeys } from "../target/foreign-keys.ts";
+import { keysFromOutside, readForeignKeys } from "../target/foreign-keys.ts";
 import { hiddenKinds } from "./core/privileges.ts";
 import type { OldAccount } from "./old-accounts.ts";
 
@@ -52,7 +52,7 @@ export async function enabledEvents(server: Server, pairings: readonly Pairing[]
 export async function outsideChildren({ pool }: Server, pairings: readonly Pairing[], signal: AbortSignal): Promise<string> {
   const migrated = new Set(pairings.flatMap(({ sources }) => sources.map(nameOf)));
   const keys = await readForeignKeys(pool, (schema, name) => nameOf({ schema, name }), signal);
-  const children = keys.filter(({ child, parent }) => migrated.has(parent) && !migrated.has(child)).map(({ child }) => child);
+  const children = keysFromOutside(keys, (table) => migrated.has(table)).map(({ child }) => child);
   return shown([...new Set(children)].toSorted());
 }
 

@@ -8,6 +8,8 @@ import { isPast, parseUntil } from "./core/until.ts";
 import { createGate } from "./gate.ts";
 
 const scope = (...doDbs: string[]): Scope => ({
+  name: "task",
+  metaSchema: "dm_meta",
   blockAllowList: { ...emptyTableFilter, doDbs },
   routes: [],
   caseSensitive: false,

@@ -35,7 +35,8 @@ export const isIdOfAny = (scopes: readonly Scope[], id: string): boolean =>
 export async function loadScopes(target: Connection, config: SubtaskConfig, list: ScopeList, signal: AbortSignal): Promise<SavedScope[]> {
   const sql = `SELECT number, scope FROM ${metaName(config, list)} WHERE id = ${quoteText(config.sourceId)} ORDER BY number`;
   const rows = (await rowsIfThere(target, sql, signal)) ?? [];
-  return rows.map(([number, text = ""]) => ({ ...(JSON.parse(text) as Scope), number: Number(number) }));
+  const { name, metaSchema } = config;
+  return rows.map(([number, text = ""]) => ({ ...(JSON.parse(text) as Scope), name, metaSchema, number: Number(number) }));
 }
 
 export async function saveScope(target: Connection, config: SubtaskConfig, list: ScopeList, signal: AbortSignal): Promise<void> {

@@ -2,8 +2,7 @@
 import { quoteText } from "@skein/mysql";
 import type { Message } from "@skein/rpc";
 import { dmErrors } from "../errors.ts";
-import { createRouter } from "../filter/core/router.ts";
-import { createTableFilter } from "../filter/core/table-filter.ts";
+import { selectionOf } from "../filter/core/table-selection.ts";
 import type { CommonWorkerResponse } from "../wire/messages.ts";
 import { type ApiContext, type ApiHandler, type ApiRequest, list, param, textField } from "./ask-master.ts";
 import { askSource, knownSource } from "./source-handlers.ts";
@@ -37,9 +36,7 @@ async function migrateTargets(request: ApiRequest, context: ApiContext): Promise
   await knownSource(context, sourceName, request.signal);
   const subtask = (await subtaskConfigs(context, yaml, request.signal)).find((each) => each.sourceId === sourceName);
   if (subtask === undefined) throw dmErrors.openapiTaskSource([sourceName]);
-  const { caseSensitive } = subtask;
-  const filter = createTableFilter(subtask.blockAllowList, { caseSensitive });
-  const router = createRouter(subtask.routes, { caseSensitive, sourceId: sourceName });
+  const { filter, router } = selectionOf(subtask);
   const like = (name: string, column: string) => {
     const pattern = request.query[name];
     return typeof pattern === "string" && pattern !== "" ? ` AND ${column} LIKE ${quoteText(likePattern(pattern))}` : "";

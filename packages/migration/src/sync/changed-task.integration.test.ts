@@ -572,6 +572,10 @@ test("a task for a whole server leaves out the checkpoints of its own way back",
   await mariadb.sql(
     "CREATE DATABASE dm_meta; CREATE TABLE dm_meta.`task-back_fence` (id INT); INSERT dm_meta.`task-back_fence` VALUES (1)",
   );
-  await catchUp({ ...usual, blockAllowList: { doDbs: [], ignoreDbs: [], doTables: [], ignoreTables: [] } });
+  const whole = { ...usual, blockAllowList: { doDbs: [], ignoreDbs: [], doTables: [], ignoreTables: [] } };
+  await catchUp(whole);
+  expect(await other.sql("SHOW TABLES FROM dm_meta LIKE '%back%'")).toEqual([]);
+  await other.sql("DROP DATABASE dm_meta; DROP DATABASE d");
+  await copyWith({ ...whole, mode: "full", meta: null });
   expect(await other.sql("SHOW TABLES FROM dm_meta LIKE '%back%'")).toEqual([]);
 });

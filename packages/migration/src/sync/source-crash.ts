@@ -5,7 +5,7 @@
 import type { World } from "@skein/base";
 import { compareBinlogFiles, firstOffset, MysqlServerError, openBinlogStream, openConnection } from "@skein/mysql";
 import { variable } from "../check/source-facts.ts";
-import { hasTransactions } from "../copy/core/row-rules.ts";
+import { lacksTransactions } from "../copy/core/row-rules.ts";
 import { listTables } from "../copy/source.ts";
 import { formatOf, type SourceLog } from "../relay/source-log.ts";
 import type { Landmark } from "../target/checkpoint-store.ts";
@@ -41,7 +41,7 @@ async function mayLoseChanges(world: World, log: SourceLog, isMigrated: TableTes
   if (["0", "2"].includes(await variable(source, "innodb_flush_log_at_trx_commit", signal))) return true;
   if ((await variable(source, "sync_binlog", signal)) !== "1") return true;
   const tables = await listTables(source, signal);
-  return tables.some(({ schema, table, engine }) => !hasTransactions(engine) && isMigrated(schema, table));
+  return tables.some(({ schema, table, engine }) => lacksTransactions({ engine }) && isMigrated(schema, table));
 }
 
 async function endsWithShutdown(world: World, log: SourceLog, file: string, offset: number, signal: AbortSignal): Promise<boolean> {

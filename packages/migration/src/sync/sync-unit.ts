@@ -21,7 +21,6 @@ import { whereOf } from "../copy/core/extra-args.ts";
 import { endpointOf } from "../endpoint.ts";
 import { dmErrors } from "../errors.ts";
 import { createExpressionFilter } from "../expression/core/expression-filter.ts";
-import { withoutBackTables } from "../filter/core/back-tables.ts";
 import { createEventFilter } from "../filter/core/event-filter.ts";
 import { createOnlineTables, OnlineDdl } from "../filter/core/online-ddl.ts";
 import { selectionOf, type TableSelection } from "../filter/core/table-selection.ts";
@@ -555,8 +554,7 @@ class Syncer implements SyncUnit {
   }
 
   #selection(): TableSelection {
-    const { filter, router } = this.#options.selection ?? selectionOf(this.#config);
-    return { filter: withoutBackTables(filter, this.#config), router };
+    return this.#options.selection ?? selectionOf(this.#config);
   }
 
   async #close(): Promise<void> {

@@ -18,3 +18,7 @@ export async function readForeignKeys(
     return { child: nameOf(schema, table), parent: nameOf(parentSchema, parent), onDelete, onUpdate };
   });
 }
+
+/** The keys that tie a table outside `own` to one of them. */
+export const keysFromOutside = <Key extends DeleteLink>(keys: readonly Key[], isOwn: (table: string) => boolean): Key[] =>
+  keys.filter(({ child, parent }) => isOwn(parent) && !isOwn(child));

@@ -7,7 +7,7 @@ import type { Scope } from "../../filter/core/table-selection.ts";
 
 type Tables = readonly { readonly schema: string; readonly table: string }[];
 
-export function routeRisks(scope: Omit<Scope, "blockAllowList">, tables: Tables): string[] {
+export function routeRisks(scope: Pick<Scope, "routes" | "caseSensitive" | "sourceId">, tables: Tables): string[] {
   const router = createRouter(scope.routes, scope);
   const byRule = Map.groupBy(tables, ({ schema, table }) => router.ruleOf(schema, table));
   return scope.routes.flatMap((rule) => [

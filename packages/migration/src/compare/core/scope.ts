@@ -3,8 +3,8 @@ import type { SubtaskConfig } from "../../config/subtask-config.ts";
 import { whereOf } from "../../copy/core/extra-args.ts";
 import { createEventFilter } from "../../filter/core/event-filter.ts";
 import { createOnlineTables } from "../../filter/core/online-ddl.ts";
-import { createRouter, type Route } from "../../filter/core/router.ts";
-import { createTableFilter } from "../../filter/core/table-filter.ts";
+import type { Route } from "../../filter/core/router.ts";
+import { selectionOf } from "../../filter/core/table-selection.ts";
 
 export interface Scope {
   includes(schema: string, table: string): boolean;
@@ -17,9 +17,8 @@ export interface Scope {
 
 /** `ignoresSurplus`: for a comparison that allows the target more rows, so that filtered deletes leave nothing that is meant to differ. */
 export function scopeOfTask(config: SubtaskConfig, { ignoresSurplus = false } = {}): Scope {
-  const tables = createTableFilter(config.blockAllowList, config);
+  const { filter: tables, router } = selectionOf(config);
   const events = createEventFilter(config.filters, config);
-  const router = createRouter(config.routes, config);
   const online = createOnlineTables(config.shadowTableRules, config.trashTableRules);
   const isSame = (a: string, b: string) => (config.caseSensitive ? a === b : a.toLowerCase() === b.toLowerCase());
   const copiesSome = whereOf(config) !== "";

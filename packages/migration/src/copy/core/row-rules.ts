@@ -24,11 +24,9 @@ export function takesOnlyInserts(table: TableDefinition): boolean {
 
 export const hasFullText = ({ indexes }: Pick<TableDefinition, "indexes">): boolean => indexes.some(({ kind }) => kind === "fulltext");
 
-export const hasTransactions = (engine: string): boolean => /^(?:innodb|rocksdb|tokudb|ndb\w*)$/i.test(engine);
-
-/** Reads see the current rows, regardless of the transaction's snapshot. */
-export function ignoresSnapshots({ engine }: TableDefinition): boolean {
-  return !hasTransactions(engine ?? "innodb");
+/** Its writes cannot be rolled back, and its reads see the current rows, regardless of the transaction's snapshot. */
+export function lacksTransactions({ engine }: Pick<TableDefinition, "engine">): boolean {
+  return !/^(?:innodb|rocksdb|tokudb|ndb\w*)$/i.test(engine ?? "innodb");
 }
 
 /** A row seen twice would be duplicated or rejected, so all rows are read from one snapshot. */

@@ -1,10 +1,11 @@
 /** Which tables a unit migrates, and where to. */
 import type { SubtaskConfig } from "../../config/subtask-config.ts";
+import { withoutBackTables } from "./back-tables.ts";
 import { createRouter, type Route, type Router } from "./router.ts";
 import { createTableFilter, type TableFilter } from "./table-filter.ts";
 
 /** The settings that decide it. */
-export type Scope = Pick<SubtaskConfig, "blockAllowList" | "routes" | "caseSensitive" | "sourceId">;
+export type Scope = Pick<SubtaskConfig, "blockAllowList" | "routes" | "caseSensitive" | "sourceId" | "name" | "metaSchema">;
 
 export interface TableSelection {
   readonly filter: TableFilter;
@@ -12,7 +13,7 @@ export interface TableSelection {
 }
 
 export function selectionOf(scope: Scope): TableSelection {
-  return { filter: createTableFilter(scope.blockAllowList, scope), router: createRouter(scope.routes, scope) };
+  return { filter: withoutBackTables(createTableFilter(scope.blockAllowList, scope), scope), router: createRouter(scope.routes, scope) };
 }
 
 /** Those of a source's tables that the subtask migrates, each with its route. */

@@ -16,7 +16,7 @@ import {
   typeFacts,
   type Value,
 } from "@skein/mysql";
-import { hasFullText, ignoresSnapshots, tableKind } from "../../copy/core/row-rules.ts";
+import { hasFullText, lacksTransactions, tableKind } from "../../copy/core/row-rules.ts";
 import { dmErrors } from "../../errors.ts";
 import { nameLiteral, textLiteral } from "../../target/core/meta-tables.ts";
 import { hasStricterKey } from "../../target/core/stricter-keys.ts";
@@ -253,7 +253,7 @@ export function planTable(
     image: withNumbersApart(source, imageOf(columns.map(({ sourceIndex }) => sourceIndex).filter((index) => index >= 0))),
     counterIndex,
     hasLooseCounter: counterIndex >= 0 && keyColumns?.every((at) => columns[at]?.sourceIndex !== counterIndex) === true,
-    isTransactional: !ignoresSnapshots(target),
+    isTransactional: !lacksTransactions(target),
     hasSavepoints: dialect !== "tidb" && target.engine?.toLowerCase() === "innodb" && !hasWords,
     refusesSavepoints: target.engine?.toLowerCase() === "aria",
     hasFullText: hasWords,
