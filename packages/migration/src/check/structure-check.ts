@@ -6,6 +6,7 @@ import { whereOf } from "../copy/core/extra-args.ts";
 import { logsCascades } from "../copy/source.ts";
 import { dmErrors } from "../errors.ts";
 import { routedTables, selectionOf } from "../filter/core/table-selection.ts";
+import { updatingParents } from "../sync/core/foreign-key-roles.ts";
 import { commentVersion, nameFolding, readServerDefaults } from "../sync/server-defaults.ts";
 import { crossShardCascades } from "../target/core/definition-differences.ts";
 import { isSkeinServer } from "../target/skein-server.ts";
@@ -89,11 +90,12 @@ export async function structureProblems(
     if (subtask.mode !== "dump") schemas.push(...(await readRoutedSchemas(connection, selection, subtask.metaSchema, signal)));
     const isMigrated = (schema: string, table: string) => selection.filter.tableAllowed(schema, table);
     const filterRisks = createFilterRisks({ ...subtask, where: whereOf(subtask) }, isMigrated);
+    const updating = new Set(definitions.flatMap(updatingParents));
     const migration = {
       source: connection,
       target,
       logsCascades: { source: hasCascades, target: targetLogsCascades },
-      replication: replicates ? { isMigrated, filterRisks } : null,
+      replication: replicates ? { isMigrated, cascadesUpdates: (table: string) => updating.has(table), filterRisks } : null,
     };
     for (const [index, own] of routed.entries()) {
       const { schema, table, extracted } = own.route;

@@ -20,6 +20,8 @@ export interface Migration {
 
 interface Replication {
   readonly isMigrated: (schema: string, table: string) => boolean;
+  /** Whether the updates of a table, by its quoted name, cascade into a migrated one. */
+  readonly cascadesUpdates: (table: string) => boolean;
   readonly filterRisks: FilterRisks;
 }
 
@@ -48,13 +50,13 @@ function replicationRisks(
   own: TableDefinition,
   there: TableDefinition | null,
   { source, target, logsCascades }: Migration,
-  { isMigrated, filterRisks }: Replication,
+  { isMigrated, cascadesUpdates, filterRisks }: Replication,
 ): CodedError[] {
   const risks = [...unloggedRisks(own, there, source), ...filterRisks(own, there, logsCascades.source)];
   if (logsCascades.source) return [...staleDeleteRisks(own), ...risks];
   return [
     ...cascadeRisks(own, isMigrated),
-    ...checkedKeyRisks(own, isMigrated),
+    ...checkedKeyRisks(own, isMigrated, cascadesUpdates),
     ...(logsCascades.target ? memberCascadeRisks(own) : []),
     ...(target.flavor === "mariadb" ? virtualIndexRisks(there ?? own) : []),
     ...risks,

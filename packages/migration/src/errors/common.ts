@@ -146,7 +146,7 @@ export const commonErrors = {
   checkedWithoutParent: check(
     26151,
     (table: string, parent: string) =>
-      `updates of ${table} are applied with foreign key checks because it has a cascading key, so one that changes its key to ${parent}, which the task does not migrate, will stop the task`,
+      `updates of ${table} are applied with foreign key checks so that they cascade to its children, and one that changes its key to ${parent}, which the task does not migrate, will stop the task`,
     "Please add the parent table to the task, or drop that foreign key in the target.",
   ),
   cascadeOverVirtual: check(

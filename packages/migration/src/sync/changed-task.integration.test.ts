@@ -548,12 +548,29 @@ test("a table that is versioned only in the target takes MySQL's ALTER, as on th
   expect(await other.sql("SHOW COLUMNS FROM d.t LIKE 'w'")).toHaveLength(1);
 });
 
-test("a plain foreign key to a table that is left out is reported if its table has a cascading one too", async () => {
-  const copied = `CREATE TABLE u (id INT PRIMARY KEY); CREATE TABLE s LIKE u; CREATE TABLE plain (s INT, FOREIGN KEY (s) REFERENCES s (id));
-    CREATE TABLE cart (u INT, s INT, FOREIGN KEY (u) REFERENCES u (id) ON DELETE CASCADE, FOREIGN KEY (s) REFERENCES s (id))`;
-  const usual = await prepare(mariadb, other, { copied, logged: "DO 0" });
-  const blockAllowList = { ...usual.blockAllowList, ignoreTables: [{ schema: "d", table: "s" }] };
-  expect(await doubtsOf({ ...usual, blockAllowList })).toMatchObject([{ code: 26151, detail: expect.stringContaining("`d`.`cart`") }]);
+const cartWithItems = (rule: string) => `CREATE TABLE u (id INT PRIMARY KEY); CREATE TABLE s LIKE u;
+  CREATE TABLE cart (id INT PRIMARY KEY, u INT, s INT, FOREIGN KEY (u) REFERENCES u (id) ON DELETE CASCADE ON UPDATE CASCADE,
+    FOREIGN KEY (s) REFERENCES s (id));
+  CREATE TABLE item (cart INT, FOREIGN KEY (cart) REFERENCES cart (id) ${rule});
+  INSERT u VALUES (1), (2); INSERT s VALUES (1), (2); INSERT cart VALUES (1, 1, 1), (2, 2, 1); INSERT item VALUES (1), (2)`;
+
+async function withoutSessions(copied: string, logged: string): Promise<SubtaskConfig> {
+  const usual = await prepare(mariadb, other, { copied, logged });
+  await other.sql("SET foreign_key_checks = 0; DROP TABLE d.s");
+  return { ...usual, blockAllowList: { ...usual.blockAllowList, ignoreTables: [{ schema: "d", table: "s" }] } };
+}
+
+test("a key to a table that is left out can change in a table that takes part in cascades", async () => {
+  const logged = "UPDATE cart SET s = 2; UPDATE u SET id = 3 WHERE id = 2; DELETE FROM u WHERE id = 1";
+  expect(await doubtsOf(await withoutSessions(cartWithItems("ON DELETE CASCADE"), logged))).toEqual([]);
+  expect(await other.sql("SELECT CONCAT_WS(' ', id, u, s, (SELECT GROUP_CONCAT(cart) FROM d.item)) AS v FROM d.cart")).toEqual([
+    { v: "2 3 2 2" },
+  ]);
+});
+
+test("such a key is reported if the table's own updates cascade", async () => {
+  const config = await withoutSessions(cartWithItems("ON UPDATE CASCADE"), "DO 0");
+  expect(await doubtsOf(config)).toMatchObject([{ code: 26151, detail: expect.stringContaining("`d`.`cart`") }]);
 });
 
 test.each([

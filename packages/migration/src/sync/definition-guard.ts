@@ -34,6 +34,7 @@ import { bytesOf, textOf } from "../target/core/meta-tables.ts";
 import { readForeignKeys } from "../target/foreign-keys.ts";
 import type { Target } from "../target/target.ts";
 import type { SyncStatus } from "../unit.ts";
+import { updatingParents } from "./core/foreign-key-roles.ts";
 import { misreadColumns } from "./core/misread-columns.ts";
 import { keyOf } from "./core/table-key.ts";
 import type { PlaceName } from "./core/written-statement.ts";
@@ -80,6 +81,8 @@ export class DefinitionGuard {
   readonly #known = new Map<string, PlaceName>();
   /** By parent: a statement that renames or drops it changes their foreign keys without naming them. */
   readonly #children = new Map<string, Map<string, PlaceName>>();
+  /** By child, as `updatingParents` lists them. */
+  readonly #updatingParents = new Map<string, readonly string[]>();
   #targetWarnings: readonly CodedError[] = [];
   #cascadeWarnings: readonly CodedError[] = [];
   /** One mark for all schemas, since one query reads them. */
@@ -217,16 +220,30 @@ export class DefinitionGuard {
     const { read, schemas, end, hasCascades, source } = await this.#readSource(replication, withWarned, routine, signal);
     await this.#untilApplied(replication, end, signal);
     await using target = await this.#connect("target", signal);
-    const servers = { source, target, logsCascades: { source: hasCascades, target: await logsCascades(target, signal) } };
-    const missed = !hasCascades && servers.logsCascades.target ? await this.#missedCascades(replication, target, signal) : [];
+    const targetLogsCascades = await logsCascades(target, signal);
+    const missed = !hasCascades && targetLogsCascades ? await this.#missedCascades(replication, target, signal) : [];
     this.#logNew(this.#cascadeWarnings, missed);
     this.#cascadeWarnings = missed;
+    for (const { place, shown } of read) {
+      if (shown === null) this.#updatingParents.delete(keyOf(place.schema, place.name));
+      else this.#updatingParents.set(keyOf(place.schema, place.name), updatingParents(shown.definition));
+    }
+    const migration: Migration = {
+      source,
+      target,
+      logsCascades: { source: hasCascades, target: targetLogsCascades },
+      replication: {
+        isMigrated: (schema, table) => replication.tables.isWanted(schema, table),
+        cascadesUpdates: (table) => this.#updatingParents.values().some((parents) => parents.includes(table)),
+        filterRisks: replication.filterRisks,
+      },
+    };
     for (const { place, mark, shown: found, isHidden } of read) {
       const key = keyOf(place.schema, place.name);
       // A statement that was under way when the table was read may have shown it to be an online tool's.
       const shown = replication.tables.isWanted(place.schema, place.name) ? found : null;
       if (this.#marked.get(key) !== mark) continue;
-      const warnings = shown === null ? [] : await warningsOf(servers, replication, shown, signal);
+      const warnings = shown === null ? [] : await warningsOf(migration, replication, shown, signal);
       if (this.#marked.get(key) !== mark) continue;
       this.#marked.delete(key);
       if (isHidden && replication.tracked(place.schema, place.name) !== null)
@@ -313,12 +330,12 @@ export class DefinitionGuard {
 }
 
 async function warningsOf(
-  servers: Omit<Migration, "replication">,
-  { router, tables, filterRisks, foldName, tracked }: Replication,
+  migration: Migration,
+  { router, foldName, tracked }: Replication,
   own: Shown,
   signal: AbortSignal,
 ): Promise<CodedError[]> {
-  const { target } = servers;
+  const { target } = migration;
   const { schema, name } = own.definition;
   if (tableKind(own.definition) === "sequence" && !takesSequences(target)) return [dmErrors.sequenceOmitted([quoteTable(schema, name)])];
   const { there, warning } = await compareDefinition(own, target, { router, foldName }, signal);
@@ -326,7 +343,5 @@ async function warningsOf(
   const misread = misreadColumns(tracked(schema, name) ?? own.definition, own.definition, own.flavor);
   if (misread.length > 0) warnings.push(dmErrors.outdatedStructure([quoteTable(schema, name), misread.join(", ")]));
   if (there === null) return warnings;
-  const replication = { isMigrated: (of: string, table: string) => tables.isWanted(of, table), filterRisks };
-  const risks = await tableRisks(own.definition, there, { ...servers, replication }, signal);
-  return [...warnings, ...risks, ...memberRisks(own.definition, there)];
+  return [...warnings, ...(await tableRisks(own.definition, there, migration, signal)), ...memberRisks(own.definition, there)];
 }

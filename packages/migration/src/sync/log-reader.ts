@@ -433,7 +433,8 @@ export class LogReader {
     const facts = { isSafe, sizeBytes: event.sizeBytes, committedMs: this.#committedMs };
     // With foreign_key_checks = 0 the source cascaded nothing.
     const hidesCascades = event.foreignKeyChecks && event.hasCascades !== true;
-    const plan = rows.plan.cascades && !hidesCascades && action !== "insert" ? { ...rows.plan, cascades: false } : rows.plan;
+    const plan =
+      rows.plan.cascades && !hidesCascades && action !== "insert" ? { ...rows.plan, cascades: false, cascadesUpdates: false } : rows.plan;
     const filter = isPartial && rows.filter !== null ? guardedFilter(plan, rows.filter) : rows.filter;
     const mayBeCopied = state.safeUntil !== null && order.wasLogged(at, state.safeUntil);
     const mayBeApplied = mayBeCopied || guard.overlaps(at);

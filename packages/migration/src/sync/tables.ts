@@ -356,7 +356,7 @@ export class Tables {
     const plan = planTable(definition, target, route.extracted, role, server.isTiDB ? "tidb" : server.flavor, {
       jsonColumns,
       hasLongTimestamps: hasLongTimestamps(server),
-      hasOwnCascades: role === "cascades" && (await this.#options.targets.hasOwnCascades(signal)),
+      hasOwnCascades: role === "cascadesUpdates" && (await this.#options.targets.hasOwnCascades(signal)),
       hasOthersColumns: this.#options.shards?.isPessimistic === false,
     });
     const filter = expressionFilter.isEmpty ? null : expressionFilter.forTable(definition);

@@ -7,7 +7,7 @@ import { shownTable, tableText } from "../target/core/shown-table.ts";
 import { readForeignKeys } from "../target/foreign-keys.ts";
 import type { Target } from "../target/target.ts";
 import { isMissingTable, nullWhenClosed } from "../target/target-errors.ts";
-import { type ForeignKeyRole, foreignKeyRoles, isCascading } from "./core/foreign-key-roles.ts";
+import { type ForeignKeyRole, foreignKeyRoles } from "./core/foreign-key-roles.ts";
 import { outdatesPlans } from "./core/outdates-plans.ts";
 import { keyOf } from "./core/table-key.ts";
 import type { PlaceName } from "./core/written-statement.ts";
@@ -105,13 +105,7 @@ export class TargetDefinitions {
   async #readRoles(signal: AbortSignal): Promise<Roles> {
     if (!this.#repeatsCascades) return () => "none";
     const { target, foldName: fold } = this.#options;
-    const keys = await readForeignKeys(target, (schema, table) => fold(keyOf(schema, table)), signal);
-    const roles = foreignKeyRoles(
-      keys.map(({ child, parent, onDelete, onUpdate }) => ({
-        tables: [child, parent],
-        cascades: isCascading([onDelete, onUpdate]),
-      })),
-    );
+    const roles = foreignKeyRoles(await readForeignKeys(target, (schema, table) => fold(keyOf(schema, table)), signal));
     return (key) => roles.get(fold(key)) ?? "none";
   }
 }

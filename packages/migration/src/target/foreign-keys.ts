@@ -1,5 +1,5 @@
 import type { Pool } from "@skein/mysql";
-import type { DeleteLink } from "../check/core/missed-cascades.ts";
+import type { ForeignKeyLink } from "../sync/core/foreign-key-roles.ts";
 import { textOf } from "./core/meta-tables.ts";
 
 /** All of the server's, with tables as `nameOf` calls them. `decode`: for a connection that is not in "bytes" mode. */
@@ -8,7 +8,7 @@ export async function readForeignKeys(
   nameOf: (schema: string, table: string) => string,
   signal: AbortSignal,
   decode = textOf,
-): Promise<(DeleteLink & { readonly onUpdate: string })[]> {
+): Promise<ForeignKeyLink[]> {
   const { rows } = await target.query(
     "SELECT CONSTRAINT_SCHEMA, TABLE_NAME, UNIQUE_CONSTRAINT_SCHEMA, REFERENCED_TABLE_NAME, DELETE_RULE, UPDATE_RULE FROM information_schema.REFERENTIAL_CONSTRAINTS",
     signal,
@@ -20,5 +20,5 @@ export async function readForeignKeys(
 }
 
 /** The keys that tie a table outside `own` to one of them. */
-export const keysFromOutside = <Key extends DeleteLink>(keys: readonly Key[], isOwn: (table: string) => boolean): Key[] =>
+export const keysFromOutside = (keys: readonly ForeignKeyLink[], isOwn: (table: string) => boolean): ForeignKeyLink[] =>
   keys.filter(({ child, parent }) => isOwn(parent) && !isOwn(child));

@@ -7,14 +7,10 @@
 import type { CodedError } from "@skein/base";
 import { quoteIdentifier, quoteTable, type TableDefinition } from "@skein/mysql";
 import { dmErrors } from "../../errors.ts";
-import { isCascading } from "../../sync/core/foreign-key-roles.ts";
+import { type ForeignKeyLink, isCascading } from "../../sync/core/foreign-key-roles.ts";
 import { hasRowKey } from "./structure.ts";
 
-export interface DeleteLink {
-  readonly child: string;
-  readonly parent: string;
-  readonly onDelete: string | undefined;
-}
+export type DeleteLink = Omit<ForeignKeyLink, "onUpdate">;
 
 /** The foreign keys among these tables, by quoted names. */
 export function deleteLinks(tables: readonly TableDefinition[]): DeleteLink[] {

@@ -95,14 +95,17 @@ export function cascadeRisks(source: TableDefinition, isMigrated: (schema: strin
   });
 }
 
-/** For such a source too. The checks that repeat a table's cascades also apply to its other keys. */
-export function checkedKeyRisks(source: TableDefinition, isMigrated: (schema: string, table: string) => boolean): CodedError[] {
-  const plain = source.foreignKeys.filter(({ onDelete, onUpdate }) => !isCascading([onDelete, onUpdate]));
-  if (ignoresForeignKeys(source) || plain.length === source.foreignKeys.length) return [];
-  return plain.flatMap(({ referencedSchema, referencedTable }) => {
+/** For such a source too. The checks that cascade a table's updates to its children also apply to its own keys. */
+export function checkedKeyRisks(
+  source: TableDefinition,
+  isMigrated: (schema: string, table: string) => boolean,
+  cascadesUpdates: (table: string) => boolean,
+): CodedError[] {
+  const table = quoteTable(source.schema, source.name);
+  return (ignoresForeignKeys(source) ? [] : source.foreignKeys).flatMap(({ referencedSchema, referencedTable }) => {
     const schema = referencedSchema ?? source.schema;
-    if (isMigrated(schema, referencedTable)) return [];
-    return dmErrors.checkedWithoutParent([quoteTable(source.schema, source.name), quoteTable(schema, referencedTable)]);
+    if (isMigrated(schema, referencedTable) || !cascadesUpdates(table)) return [];
+    return dmErrors.checkedWithoutParent([table, quoteTable(schema, referencedTable)]);
   });
 }
 

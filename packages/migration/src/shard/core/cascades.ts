@@ -1,6 +1,6 @@
 /** The target repeats cascades by itself, which gives the source's result only if the joined tables' changes arrive in their order. */
 import type { DdlStatement, ReferencesSpec } from "@skein/mysql";
-import { foreignKeyRoles, isCascading } from "../../sync/core/foreign-key-roles.ts";
+import { foreignKeyRoles, takesPartInCascades } from "../../sync/core/foreign-key-roles.ts";
 import { type Member, type TableRef, tableName } from "./group.ts";
 
 /**
@@ -21,14 +21,17 @@ export function joinedByCascades(table: TableRef, members: readonly Member[], ad
   ];
   const links = all.map(({ child, parent, key }) => ({
     ends: [child, parent],
-    tables: [tableName(child), tableName(parent)] as const,
-    cascades: isCascading([key.onDelete, key.onUpdate]),
+    child: tableName(child),
+    parent: tableName(parent),
+    onDelete: key.onDelete,
+    onUpdate: key.onUpdate,
   }));
   const roles = foreignKeyRoles(links);
-  const ordered = links.filter(({ tables }) => tables.some((name) => roles.get(name) === "cascades"));
+  const ordered = links.filter(({ child, parent }) => [child, parent].some((name) => takesPartInCascades(roles.get(name))));
   const joined = new Map([[tableName(table), table]]);
   for (const name of joined.keys())
-    for (const { tables, ends } of ordered) if (tables.includes(name)) for (const end of ends) joined.set(tableName(end), end);
+    for (const { child, parent, ends } of ordered)
+      if (name === child || name === parent) for (const end of ends) joined.set(tableName(end), end);
   joined.delete(tableName(table));
   return [...joined.values()];
 }

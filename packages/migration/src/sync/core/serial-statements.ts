@@ -42,7 +42,7 @@ const keyBytesMax = 3072;
 
 /** After an update: the row is not left with other bytes than it was given. */
 function updateChecks(plan: TablePlan, before: Row, after: Row): ByteString[] {
-  if (!plan.cascades || plan.checkedColumns.length === 0 || !hasKey(plan, before)) return [];
+  if (!plan.cascadesUpdates || plan.checkedColumns.length === 0 || !hasKey(plan, before)) return [];
   const unchanged = plan.checkedColumns.flatMap(({ sourceIndex, image }) => {
     const value = after[sourceIndex];
     const isNew = typeof value === "string" && value.length <= keyBytesMax && value !== before[sourceIndex];
@@ -125,13 +125,13 @@ class SerialWriter {
           });
         return `UPDATE ${plan.target} SET ${assignments.join(",")} ${oneRowText(plan, before, large)}`;
       },
-      plan.cascades,
+      plan.cascadesUpdates,
     );
     this.run(updateChecks(plan, before, after));
   }
 
   patch(plan: TablePlan, before: Row, patch: PartialRow): void {
-    this.#change(plan, (large) => patchStatement(plan, before, patch, large), plan.cascades);
+    this.#change(plan, (large) => patchStatement(plan, before, patch, large), plan.cascadesUpdates);
     this.run(updateChecks(plan, before, patch));
     if (patch.jsonEdits !== undefined) this.run(documentChecks(plan, patched(before, patch), patch));
   }

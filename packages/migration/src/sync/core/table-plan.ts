@@ -22,7 +22,7 @@ import { nameLiteral, textLiteral } from "../../target/core/meta-tables.ts";
 import { hasStricterKey } from "../../target/core/stricter-keys.ts";
 import { shortTimestampMax, strictMode, takesSameValues, valuesNotHeld } from "../../target/core/strictness.ts";
 import { defaultValue } from "./column-defaults.ts";
-import type { ForeignKeyRole } from "./foreign-key-roles.ts";
+import { type ForeignKeyRole, takesPartInCascades } from "./foreign-key-roles.ts";
 import { type PlanColumn, planColumn, withExactJson, withRefusal } from "./plan-column.ts";
 import { keyOf } from "./table-key.ts";
 
@@ -64,6 +64,8 @@ export interface TablePlan {
    * on its own is in no log, so the target's engine has to do it again, in the same order.
    */
   readonly cascades: boolean;
+  /** One of them carries this table's updates to its children. */
+  readonly cascadesUpdates: boolean;
   /** A DELETE of several tables also logs the children that its cascade has already removed. */
   readonly mayBeDeletedTwice: boolean;
   /** Unique text columns whose update the target's cascade may drop, with the whole row's, and without an error. */
@@ -121,7 +123,7 @@ interface TargetAbilities {
   /** Indexes of the source's JSON columns, if the target can rebuild their documents exactly. */
   readonly jsonColumns?: readonly number[];
   readonly hasLongTimestamps?: boolean;
-  /** It runs this table's cascades outside InnoDB. */
+  /** It runs the cascades of this table's updates outside InnoDB. */
   readonly hasOwnCascades?: boolean;
   /** Its extra columns are those of other shards. Without a default they get their type's zero, as when this shard adds them. */
   readonly hasOthersColumns?: boolean;
@@ -231,12 +233,13 @@ export function planTable(
     columns,
     columnList: `(${columns.map(({ sqlName }) => sqlName).join(",")})`,
     key: keyColumns,
-    cascades: role === "cascades",
+    cascades: takesPartInCascades(role),
+    cascadesUpdates: role === "cascadesUpdates",
     mayBeDeletedTwice,
     checkedColumns: hasOwnCascades
       ? columns.filter(({ comparison }, at) => comparison?.dropsBlanks === false && uniques.some(({ parts }) => parts.includes(at)))
       : [],
-    ownRowStart: role === "cascades" ? columns.find((_, at) => targetOf[at] !== undefined && isRowStart(targetOf[at])) : undefined,
+    ownRowStart: takesPartInCascades(role) ? columns.find((_, at) => targetOf[at] !== undefined && isRowStart(targetOf[at])) : undefined,
     countsRows:
       keyColumns === null && !keepsOrder && !mayBeDeletedTwice && !isSequence && columns.every(({ image }) => image !== null) && isWhole,
     isWhole,
