@@ -5,7 +5,7 @@ import type { Connection, TableDefinition } from "@skein/mysql";
 import { losesJsonTypes } from "../sync/server-defaults.ts";
 import type { FilterRisks } from "./core/filter-risks.ts";
 import { unloggedRisks, versionRisks } from "./core/generated-risks.ts";
-import { keyOrderRisks, memberCascadeRisks, staleDeleteRisks, virtualIndexRisks } from "./core/missed-cascades.ts";
+import { fullTextRisks, keyOrderRisks, memberCascadeRisks, staleDeleteRisks, virtualIndexRisks } from "./core/missed-cascades.ts";
 import { cascadeRisks, checkedKeyRisks, jsonRisks, partitionRisks, valueRisks } from "./core/value-risks.ts";
 import { unknownZoneRisks } from "./unknown-zones.ts";
 
@@ -54,11 +54,13 @@ function replicationRisks(
 ): CodedError[] {
   const risks = [...unloggedRisks(own, there, source), ...filterRisks(own, there, logsCascades.source)];
   if (logsCascades.source) return [...staleDeleteRisks(own), ...risks];
+  const cascadesInMysqlInnodb = target.flavor === "mysql" && !target.isTiDB && !logsCascades.target;
   return [
     ...cascadeRisks(own, isMigrated),
     ...checkedKeyRisks(own, isMigrated, cascadesUpdates),
     ...(logsCascades.target ? memberCascadeRisks(own) : []),
     ...(target.flavor === "mariadb" ? virtualIndexRisks(there ?? own) : []),
+    ...(source.flavor === "mariadb" && cascadesInMysqlInnodb ? fullTextRisks(there ?? own) : []),
     ...risks,
   ];
 }

@@ -155,6 +155,12 @@ export const commonErrors = {
       `MariaDB may corrupt index ${index} of ${table}, which has a computed value, if a cascade updates a row right after another change, as happens when replication catches up`,
     "Please drop that index in the target until you switch over, or run CHECK TABLE there before you do, and ALTER TABLE ... FORCE if it fails.",
   ),
+  cascadeOverFullText: check(
+    26153,
+    (table: string) =>
+      `MySQL does not update the full-text indexes of ${table} when InnoDB cascades a change into it, so searches there may count or find rows that the source's do not`,
+    "Please add those indexes in the target when you switch over, or run ALTER TABLE ... FORCE there before you do.",
+  ),
   missedCascades: check(
     26133,
     (tables: string, reason: string) =>

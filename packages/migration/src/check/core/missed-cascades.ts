@@ -77,3 +77,13 @@ export function virtualIndexRisks({ schema, name, foreignKeys, columns, indexes 
     .filter(({ kind, using, parts }) => (kind === "unique" && using === "hash") || parts.some(({ column }) => isVirtual(column)))
     .map((index) => dmErrors.cascadeOverVirtual([quoteTable(schema, name), quoteIdentifier(index.name)]));
 }
+
+/** From MariaDB, whose InnoDB keeps such indexes up to date, to a MySQL that leaves its cascades to InnoDB. */
+export function fullTextRisks({ schema, name, foreignKeys, indexes }: TableDefinition): CodedError[] {
+  const searched = indexes.flatMap(({ kind, parts }) => (kind === "fulltext" ? parts.map(({ column }) => column) : []));
+  const isReached = foreignKeys.some(
+    ({ columns, onDelete, onUpdate }) =>
+      onDelete?.toUpperCase() === "CASCADE" || (isCascading([onDelete, onUpdate]) && columns.some((column) => searched.includes(column))),
+  );
+  return searched.length > 0 && isReached ? [dmErrors.cascadeOverFullText([quoteTable(schema, name)])] : [];
+}
