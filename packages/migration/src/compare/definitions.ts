@@ -9,6 +9,7 @@ import type { NameFolding } from "../sync/server-defaults.ts";
 import {
   crossShardCascades,
   definitionDifferences,
+  type Families,
   keyOrderDifferences,
   parentDifferences,
   withoutExtracted,
@@ -31,10 +32,16 @@ export interface ComparedDefinition {
   readonly warning: CodedError | null;
 }
 
+/** How the source's tables and collations are called in the target. */
+export interface TargetNames extends Pick<Families, "formerCollations"> {
+  readonly router: Router;
+  readonly foldName: NameFolding;
+}
+
 export async function compareDefinition(
   own: Shown,
   target: Connection,
-  { router, foldName }: { readonly router: Router; readonly foldName: NameFolding },
+  { router, foldName, formerCollations }: TargetNames,
   signal: AbortSignal,
 ): Promise<ComparedDefinition> {
   const { schema, name } = own.definition;
@@ -43,7 +50,11 @@ export async function compareDefinition(
   const other = await showTable(target, { schema: route.schema, name: route.table }, signal);
   if (other === null) return { there: null, warning: differs([`${quoteTable(route.schema, route.table)} is missing or unreadable`]) };
   const there = withoutExtracted(other.definition, route);
-  const differences = definitionDifferences(own.definition, there, { source: own.flavor, target: target.isTiDB ? "tidb" : target.flavor });
+  const differences = definitionDifferences(own.definition, there, {
+    source: own.flavor,
+    target: target.isTiDB ? "tidb" : target.flavor,
+    formerCollations,
+  });
   differences.push(
     ...parentDifferences(withRoutedKeys(own.definition, router), there, foldName),
     ...crossShardCascades(own.definition, other.definition, router),

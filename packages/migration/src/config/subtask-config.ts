@@ -186,6 +186,8 @@ export interface SubtaskConfig {
   readonly throttle?: ThrottleConfig | null;
   /** Where replication ends, as given to `--until`. */
   readonly until?: string | undefined;
+  /** For a way back: the old side's collations that the new side has replaced, most common first. New tables get them too. */
+  readonly formerCollations?: string[] | undefined;
 
   /** The task's own part of the settings that its source extends; omitted if the source added nothing. */
   readonly own?: Pick<SubtaskConfig, "caseSensitive" | "filters">;

@@ -36,7 +36,11 @@ async function compareDefinitions(
 ) {
   using source = await servers.at(at).pool.acquire(signal);
   using target = await servers.target.pool.acquire(signal);
-  const names = { router: createRouter(config.routes, config), foldName: nameFolding(await readServerDefaults(target.connection, signal)) };
+  const names = {
+    router: createRouter(config.routes, config),
+    foldName: nameFolding(await readServerDefaults(target.connection, signal)),
+    formerCollations: config.formerCollations,
+  };
   const warnings = [];
   for (const place of pairings.flatMap(({ table, sources }) => (table === null ? [] : sources)).filter(({ server }) => server === at)) {
     const own = await showTable(source.connection, place, signal);

@@ -23,7 +23,7 @@ import { type NameFolding, nameFolding, readServerDefaults } from "../sync/serve
 import { createMetaSchema, textOf } from "../target/core/meta-tables.ts";
 import { isDenied } from "../target/target-errors.ts";
 import { lackingForSchemaChanges, lackingForWayBack } from "./core/privileges.ts";
-import { backSourceId, hasOneWayCollation, reverseSubtask, whyIrreversible } from "./core/reverse-task.ts";
+import { backSourceId, reverseSubtask, whyIrreversible } from "./core/reverse-task.ts";
 import { enabledEvents, outsideChildren } from "./left-behind.ts";
 import type { OldAccount } from "./old-accounts.ts";
 import { warnOfOtherWaysBack } from "./other-tasks.ts";
@@ -61,13 +61,6 @@ export async function checkWayBack(
   if (children !== "")
     say(
       `Warning: the way back may cascade into these tables, which were not migrated, or stop at them. Drop their foreign keys: ${children}.`,
-    );
-  if (
-    !request.back &&
-    pairings.some(({ table }) => table?.sources.some(({ definition }) => hasOneWayCollation(definition, table.target.definition)))
-  )
-    say(
-      "Warning: give new tables a collation that both sides have. Those with a 0900 one cannot be joined to the old side's uca1400 tables.",
     );
   warnOfOtherWaysBack(run, pairings);
   say(`After the switch, task ${oppositeName(run)} will replicate to the old side.`);

@@ -3,6 +3,7 @@ import { nodeWorld } from "@skein/base";
 import { currentPosition, openConnection } from "@skein/mysql";
 import { type DatabaseServer, startMariadb, startMysql } from "@skein/servers";
 import { afterAll, beforeAll, expect, test } from "vitest";
+import { subtaskFromToml, subtaskToToml } from "../config/stored.ts";
 import type { SubtaskConfig } from "../config/subtask-config.ts";
 import { loadCopyState } from "../copy/copy-store.ts";
 import { createCopyUnit } from "../copy/copy-unit.ts";
@@ -595,4 +596,41 @@ test("a task for a whole server leaves out the checkpoints of its own way back",
   await other.sql("DROP DATABASE dm_meta; DROP DATABASE d");
   await copyWith({ ...whole, mode: "full", meta: null });
   expect(await other.sql("SHOW TABLES FROM dm_meta LIKE '%back%'")).toEqual([]);
+});
+
+test("on a way back, a new table gets the collation that MySQL had replaced, and can reference the old tables", async () => {
+  const copied = "CREATE TABLE parent (code VARCHAR(9) PRIMARY KEY) CHARSET utf8mb4";
+  const logged = `CREATE TABLE child (code VARCHAR(9), note TEXT COLLATE utf8mb4_0900_as_cs, FOREIGN KEY (code) REFERENCES parent (code));
+    INSERT parent VALUES ('a'); INSERT child VALUES ('A', 'n')`;
+  const prepared = `ALTER DATABASE d COLLATE utf8mb4_uca1400_ai_ci; ${copied} COLLATE utf8mb4_uca1400_ai_ci`;
+  const usual = await prepare(mysql, other, { prepared, copied, logged });
+  const wayBack = subtaskFromToml(subtaskToToml({ ...usual, formerCollations: ["utf8mb4_uca1400_ai_ci"] }), null);
+  expect(await doubtsOf(wayBack)).toEqual([]);
+  expect(await other.sql("SELECT COLLATION(child.code) AS code, COLLATION(note) AS note FROM d.parent JOIN d.child USING (code)")).toEqual([
+    { code: "utf8mb4_uca1400_ai_ci", note: "utf8mb4_uca1400_nopad_as_cs" },
+  ]);
+});
+
+test("a full-text index that MySQL 8.0 leaves out of date in a cascade is reported, and the remedy renews it", async () => {
+  const copied = `CREATE TABLE topic (id INT PRIMARY KEY, title TEXT, FULLTEXT (title));
+    CREATE TABLE post (id INT PRIMARY KEY, topic INT, body TEXT, FULLTEXT (body), FOREIGN KEY (topic) REFERENCES topic (id) ON DELETE CASCADE);
+    INSERT topic VALUES (1, 'a'), (2, 'b'); INSERT post VALUES (1, 1, 'apple'), (2, 2, 'apple')`;
+  const warnings = await doubtsOf(await prepare(mariadb, mysql8, { copied, logged: "DELETE FROM topic WHERE id = 1" }));
+  expect(warnings).toMatchObject([{ code: 26153, detail: expect.stringContaining("`d`.`post`") }]);
+  const found = () => mysql8.sql("SELECT COUNT(*) AS n FROM d.post WHERE MATCH (body) AGAINST ('apple')");
+  expect(await found()).toEqual([{ n: "2" }]);
+  await mysql8.sql("ALTER TABLE d.post FORCE");
+  expect(await found()).toEqual([{ n: "1" }]);
+});
+
+test("under shard-mode, a database that the only source creates again with another charset is reported", async () => {
+  const logged = "DROP DATABASE d; CREATE DATABASE d CHARSET ascii";
+  const config = { ...(await prepare(mariadb, other, { copied: "DO 0", logged })), shardMode: "optimistic" as const };
+  const running = start(config, "w1", world, null, async () => [config]);
+  try {
+    await synced(running, config);
+    expect(await comparedWarnings(running)).toMatchObject([{ code: 26121, detail: expect.stringContaining("ascii") }]);
+  } finally {
+    await running.kill();
+  }
 });

@@ -23,11 +23,10 @@ import { memberRisks } from "../check/core/value-risks.ts";
 import { readRoutedSchemas, schemaRisks } from "../check/schema-defaults.ts";
 import { type Migration, tableRisks } from "../check/table-risks.ts";
 import { writtenTableRisks } from "../check/target-contents.ts";
-import { compareDefinition, type Shown, showTable } from "../compare/definitions.ts";
+import { compareDefinition, type Shown, showTable, type TargetNames } from "../compare/definitions.ts";
 import { tableKind, takesSequences } from "../copy/core/row-rules.ts";
 import { listTables, logsCascades } from "../copy/source.ts";
 import { dmErrors, isServerFault } from "../errors.ts";
-import { type Router } from "../filter/core/router.ts";
 import type { TableFilter } from "../filter/core/table-filter.ts";
 import { mayRead } from "../live/servers.ts";
 import { bytesOf, textOf } from "../target/core/meta-tables.ts";
@@ -39,18 +38,15 @@ import { misreadColumns } from "./core/misread-columns.ts";
 import { keyOf } from "./core/table-key.ts";
 import type { PlaceName } from "./core/written-statement.ts";
 import type { RowWarnings } from "./row-warnings.ts";
-import type { NameFolding } from "./server-defaults.ts";
 import type { Tables } from "./tables.ts";
 import { warnOfUnloggedTables } from "./unlogged-tables.ts";
 import { watchTarget } from "./watch-target.ts";
 
-export interface Replication {
+export interface Replication extends TargetNames {
   readonly target: Target;
-  readonly foldName: NameFolding;
-  readonly router: Router;
   readonly filter: TableFilter;
   /** Other sources may write to the same schemas. */
-  readonly isSharded: boolean;
+  readonly sharesSchemas: () => Promise<boolean>;
   readonly tables: Pick<Tables, "isWanted" | "hasLoggedCascades">;
   /** The structure that rows are read with now. Null if none is known yet, or if shards wait. */
   readonly tracked: (schema: string, table: string) => TableDefinition | null;
@@ -286,7 +282,7 @@ export class DefinitionGuard {
 
   /** A server shows a change only once it is logged, so the definitions hold nothing that comes after `end`. */
   async #readSource(replication: Replication, withWarned: boolean, routine: readonly PlaceName[], signal: AbortSignal) {
-    const { tables, target, isSharded } = replication;
+    const { tables, target, sharesSchemas } = replication;
     await using source = await this.#connect("source", signal);
     for (const { schema, table, kind } of this.#isListed ? [] : await listTables(source, signal))
       if ((kind !== "sequence" || !takesSequences(target)) && tables.isWanted(schema, table)) this.mark([{ schema, name: table }]);
@@ -305,7 +301,9 @@ export class DefinitionGuard {
     const present = read.flatMap(({ place, shown }) => (shown === null ? [] : place));
     await warnOfUnloggedTables(source, present, this.#rowWarnings, signal);
     const withSchemas = this.#schemasMark !== null || (withWarned && this.#schemaWarnings.length > 0);
-    const schemas = !withSchemas ? null : isSharded ? [] : await readRoutedSchemas(source, replication, target.metaSchema, signal, textOf);
+    const readSchemas = async () =>
+      (await sharesSchemas()) ? [] : readRoutedSchemas(source, replication, target.metaSchema, signal, textOf);
+    const schemas = withSchemas ? await readSchemas() : null;
     const hasCascades = await tables.hasLoggedCascades(source, signal);
     const { flavor, serverVersion, isTiDB } = source;
     return { read, schemas, hasCascades, source: { flavor, serverVersion, isTiDB }, end: await currentPosition(source, signal) };
@@ -331,14 +329,14 @@ export class DefinitionGuard {
 
 async function warningsOf(
   migration: Migration,
-  { router, foldName, tracked }: Replication,
+  { tracked, ...names }: Replication,
   own: Shown,
   signal: AbortSignal,
 ): Promise<CodedError[]> {
   const { target } = migration;
   const { schema, name } = own.definition;
   if (tableKind(own.definition) === "sequence" && !takesSequences(target)) return [dmErrors.sequenceOmitted([quoteTable(schema, name)])];
-  const { there, warning } = await compareDefinition(own, target, { router, foldName }, signal);
+  const { there, warning } = await compareDefinition(own, target, names, signal);
   const warnings = warning === null ? [] : [warning];
   const misread = misreadColumns(tracked(schema, name) ?? own.definition, own.definition, own.flavor);
   if (misread.length > 0) warnings.push(dmErrors.outdatedStructure([quoteTable(schema, name), misread.join(", ")]));

@@ -34,6 +34,7 @@ export function targetConfig(config: SubtaskConfig, connections: number): Target
     metaSchema: config.metaSchema,
     connectionsMax: Math.max(2, connections),
     session: config.to.session,
+    collations: config.formerCollations,
     // Accept whatever the source accepted. Tables that are narrower in the target use strict mode separately.
     sqlMode: lenientMode,
   };

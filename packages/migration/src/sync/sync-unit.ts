@@ -502,8 +502,10 @@ class Syncer implements SyncUnit {
     const hasApplied = (end: Position) => order.reaches(this.applied ?? start, end);
     const filterRisks = createFilterRisks({ ...config, where: whereOf(config) }, (schema, table) => tables.isWanted(schema, table));
     const tracked = (schema: string, table: string) => (shards?.holds.isEmpty === false ? null : tables.current(schema, table));
-    const replication = { tracked, target, foldName, router, filter, tables, filterRisks, hasApplied, isSharded: shards !== null };
     const { subtasks, pace } = this.#options;
+    const sharesSchemas = async () => shards !== null && (await subtasks?.())?.length !== 1;
+    const names = { foldName, router, formerCollations: config.formerCollations };
+    const replication = { ...names, tracked, target, filter, tables, filterRisks, hasApplied, sharesSchemas };
     const watched = { world, log, config, subtasks, warnings, target, router, filterEffects, tables, hasApplied, pace, ...keptRows };
     const rowGuard =
       altered === null ? null : new RowGuard({ ...watched, altered, isOtherFamily: flavor !== target.flavor }, this.#rowGuard);

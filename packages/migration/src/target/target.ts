@@ -35,6 +35,8 @@ export interface TargetConfig {
   readonly connectionsMax: number;
   /** Session variables of the user. Those that exactness depends on are overridden. */
   readonly session?: Readonly<Record<string, string>>;
+  /** Those that new tables get in place of their MySQL counterparts. */
+  readonly collations?: readonly string[] | undefined;
   /** Default: strict. */
   readonly sqlMode?: string;
   /** Attempts per transaction on lock timeouts, deadlocks and lost connections. Default 100. */
@@ -81,7 +83,7 @@ export interface Target extends AsyncDisposable {
   readonly isTiDB: boolean;
   /** Skein's own SQL server, which answers as TiDB. */
   readonly isSkein?: boolean;
-  /** Listed only for servers that answer as TiDB, since Skein's own has more than TiDB does. */
+  /** Those of the configuration, or all of a server that answers as TiDB, since Skein's own has more than TiDB does. */
   readonly collations?: ReadonlySet<string> | undefined;
   readonly task: string;
   readonly sourceId: string;
@@ -125,6 +127,7 @@ export async function openTarget(world: World, config: TargetConfig, options: Ta
     await target.ensure(await missingMetaSchema(target, config.metaSchema, options.signal), options.signal);
     await target.ensure(createFenceTables(config.metaSchema, config.task), options.signal);
     if (target.isTiDB) target.collations = new Set((await target.query("SHOW COLLATION", options.signal)).rows.map(([name]) => name ?? ""));
+    else if (config.collations !== undefined) target.collations = new Set(config.collations);
     target.isSkein = await isSkeinServer(target, options.signal);
   } catch (error) {
     await target[Symbol.asyncDispose]();

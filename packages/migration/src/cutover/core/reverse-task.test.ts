@@ -3,7 +3,7 @@ import { expect, test } from "vitest";
 import type { Pairing } from "../../compare/catalog.ts";
 import type { SubtaskConfig } from "../../config/subtask-config.ts";
 import { selectionOf } from "../../filter/core/table-selection.ts";
-import { hasOneWayCollation, reverseSubtask } from "./reverse-task.ts";
+import { formerCollations, reverseSubtask } from "./reverse-task.ts";
 
 test("the way back leaves alone every table that is not migrated, on whichever side it is", () => {
   const old = (name: string) => ({ server: 0, schema: "shop", name });
@@ -29,13 +29,14 @@ test("the way back restores the capitals that the new side has dropped", () => {
   expect(router.route("shop", "user")).toMatchObject({ schema: "Shop", table: "User" });
 });
 
+const tableWith = (collation: string) =>
+  parseCreateTable(`CREATE TABLE t (s VARCHAR(9)) CHARSET utf8mb4 COLLATE utf8mb4_${collation}`, { flavor: "mariadb", schema: "s" });
+
 test.each([
-  ["uca1400_ai_ci", "0900_ai_ci", true],
-  ["uca1400_nopad_ai_ci", "0900_ai_ci", false],
-  ["uca1400_ai_ci", "uca1400_ai_ci", false],
-  ["0900_ai_ci", "0900_ai_ci", false],
-])("a table with %s on the old side and %s on the new one has a one-way collation: %s", (old, now, isOneWay) => {
-  const table = (collation: string) =>
-    parseCreateTable(`CREATE TABLE t (s VARCHAR(9)) CHARSET utf8mb4 COLLATE utf8mb4_${collation}`, { flavor: "mariadb", schema: "s" });
-  expect(hasOneWayCollation(table(old), table(now))).toBe(isOneWay);
+  [["uca1400_ai_ci"], "0900_ai_ci", ["utf8mb4_uca1400_ai_ci"]],
+  [["uca1400_ai_ci", "uca1400_nopad_ai_ci", "uca1400_nopad_ai_ci"], "0900_ai_ci", ["utf8mb4_uca1400_nopad_ai_ci", "utf8mb4_uca1400_ai_ci"]],
+  [["uca1400_ai_ci"], "uca1400_ai_ci", undefined],
+  [["0900_ai_ci"], "0900_ai_ci", undefined],
+])("tables with %s on the old side and %s on the new one give the way back %s", (old, now, former) => {
+  expect(formerCollations(old.map((collation) => [tableWith(collation), tableWith(now)]))).toEqual(former);
 });

@@ -1,7 +1,7 @@
 /** The task and source that replicate from the new side to the old one. */
 
 import { hexDigest } from "@skein/base";
-import type { TableDefinition } from "@skein/mysql";
+import { findColumn, type TableDefinition } from "@skein/mysql";
 import type { Pairing, TablePlace } from "../../compare/catalog.ts";
 import { nameOf } from "../../compare/core/compared-table.ts";
 import type { RouteRule, SubtaskConfig } from "../../config/subtask-config.ts";
@@ -68,6 +68,9 @@ export function reverseSubtask(
     from: { ...forward.to, session: {} },
     to: { ...forward.from, session: {} },
     expressionFilters: [],
+    formerCollations: formerCollations(
+      pairings.flatMap(({ table }) => table?.sources.map(({ definition }) => [definition, table.target.definition] as const) ?? []),
+    ),
     blockAllowList: {
       doDbs: [...schemas.keys()].map(exactly),
       ignoreDbs: [],
@@ -91,8 +94,14 @@ function exactly(name: string): string {
   return isPlainName(name) ? name : `~^${name.replace(/[\\^$.*+?()[\]{}|]/g, "\\$&")}$`;
 }
 
-/** MySQL's nearest collation does not ignore trailing spaces, so it returns to MariaDB as another one. */
-export function hasOneWayCollation(old: TableDefinition, now: TableDefinition): boolean {
-  const has = ({ columns }: TableDefinition, kind: RegExp) => columns.some(({ type }) => kind.test(type.collation ?? ""));
-  return has(old, /_uca1400_(?!.*nopad)/) && has(now, /_0900_/);
+/** MySQL's nearest collation does not ignore trailing spaces, so by itself it would return to MariaDB as another one. */
+export function formerCollations(pairs: readonly (readonly [old: TableDefinition, now: TableDefinition])[]): string[] | undefined {
+  const replaced = pairs.flatMap(([old, now]) =>
+    old.columns.flatMap(({ name, type: { collation } }) => {
+      const present = findColumn(now.columns, name)?.type.collation;
+      return collation?.includes("_uca1400_") === true && present?.includes("_0900_") === true ? collation : [];
+    }),
+  );
+  const ranked = [...Map.groupBy(replaced, (name) => name)].sort(([, a], [, b]) => b.length - a.length);
+  return ranked.length === 0 ? undefined : ranked.map(([name]) => name);
 }

@@ -34,6 +34,8 @@ import { jsonCheckedColumn } from "./shown-table.ts";
 export interface Families {
   readonly source: ServerFlavor;
   readonly target: DdlDialect;
+  /** Those that a way back restores. */
+  readonly formerCollations?: readonly string[] | undefined;
 }
 
 interface Sides extends Families {
@@ -305,8 +307,8 @@ const computed = "an expression";
 const truthValues = new Map(Object.entries({ "(true)": "1", "(false)": "0" }));
 const longText = { name: "longtext", length: undefined } as const;
 
-function collationOf(collation: string, { target }: Families): string {
-  return mapCollation(collation, target).name;
+function collationOf(collation: string, { target, formerCollations }: Families): string {
+  return mapCollation(collation, target, new Set(formerCollations)).name;
 }
 
 /** Literals are compared by value. Expressions are compared separately. */

@@ -160,11 +160,16 @@ const languages: readonly (readonly [uca1400: string, mysql: string])[] = [
 const mariadb0900 = /^utf8mb4_(?:([a-z_]+?)_)?0900_(bin|as_cs|as_ci|ai_ci)(?:_ks)?$/;
 const uca1400 = /^(?:([a-z0-9]+)_)?uca1400_(?:([a-z0-9]+)_)?(nopad_)?(ai|as)_(ci|cs)$/;
 
-/** Without a note, the collation compares alike in the target. `known`: collations that the target has, whatever its dialect. */
+/**
+ * Without a note, the collation compares alike in the target. `known`: collations that the target has, whatever its dialect. In MariaDB,
+ * the first of them that MySQL replaces by this one comes before a nearer one, since only tables with one collation can be joined.
+ */
 export function mapCollation(collation: string, dialect: DdlDialect, known?: ReadonlySet<string>): Mapped {
   const name = canonicalCollation(collation);
   if (known?.has(name) === true) return { name };
   if (dialect === "mariadb") {
+    const former = known?.values().find((each) => mapCollation(each, "mysql").name === name);
+    if (former !== undefined) return { name: former, note: `collation ${name} becomes ${former}` };
     const found = mariadb0900.exec(name);
     if (found !== null) {
       const [, language, strength] = found;
