@@ -58,3 +58,20 @@ test("the smallest differences are found between families, also in tables that e
   const rowLines = overfull?.differences.filter((line) => line.startsWith("part=")) ?? [];
   expect(new Set(rowLines.map((line) => /: ([a-z ]+)/.exec(line)?.[1]))).toEqual(new Set(["different"]));
 });
+
+test("text in upper case equals the UUID that MariaDB makes of it, also in a key", async () => {
+  await using source = await startMysql(world);
+  await using target = await startMariadb(world);
+  const uuid = (last: string) => `'A0EEBC99-9C0B-4EF8-BB6D-6BB9BD380A1${last}'`;
+  for (const [server, type] of [
+    [source, "CHAR(36)"],
+    [target, "UUID"],
+  ] as const)
+    await server.sql(`CREATE DATABASE d; CREATE TABLE d.t (id ${type} PRIMARY KEY, other ${type});
+      INSERT d.t VALUES (${uuid("1")}, ${uuid("F")}), (${uuid("2")}, ${uuid("F")})`);
+  const { from, to } = testSubtask(source, target);
+  const compare = () => Array.fromAsync(compareServers(world, { source: from, target: to, schemas: ["d"] }, new AbortController().signal));
+  expect(await compare()).toEqual([{ table: "`d`.`t`", rows: 2, differences: [] }]);
+  await target.sql(`UPDATE d.t SET other = ${uuid("E")} WHERE id = ${uuid("2")}`);
+  expect(await compare()).toMatchObject([{ differences: [expect.stringContaining("different: other")] }]);
+});

@@ -48,7 +48,8 @@ export function columnForm(types: readonly ColumnType[], hasJsonTypes = true): C
   if (types.some((type) => charsetOf(type) === "binary")) return opaque;
   const [charset = "utf8mb4"] = types.map(charsetOf);
   if (are("text") && share(charsetOf)) return { ...text(charset), isOrdered: share(({ collation }) => collation) };
-  return types.every(hasKnownText) ? { ...printed, fromLog: loggedText } : printed;
+  if (!types.every(hasKnownText)) return printed;
+  return types.some(({ name }) => name === "uuid") && !isSameType ? uuidOrText : { ...printed, fromLog: loggedText };
 }
 
 const plainNumber = /^-?\d+(?:\.\d+)?(?:e[-+]?\d+)?$/;
@@ -108,6 +109,13 @@ const printed: ColumnForm = {
   },
   literal: (value) => `_utf8mb4${quoteByteString(value)}`,
   charset: "utf8mb4",
+};
+
+/** A UUID column takes either letter case, and prints the lower one. */
+const uuidOrText: ColumnForm = {
+  ...printed,
+  select: (sql, type) => `LOWER(${printed.select(sql, type)})`,
+  fromLog: (value, type) => loggedText(value, type).replace(/[A-Z]/g, (letter) => letter.toLowerCase()),
 };
 
 function charsetOf({ name, charset }: ColumnType): string {
