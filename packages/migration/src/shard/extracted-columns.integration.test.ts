@@ -2,6 +2,7 @@
 import { openConnection } from "@skein/mysql";
 import { type DatabaseServer, startMariadb } from "@skein/servers";
 import { afterAll, beforeAll, describe, expect, onTestFinished, test } from "vitest";
+import type { ShardMode } from "../config/subtask-config.ts";
 import { loadCopyState } from "../copy/copy-store.ts";
 import { createCopyUnit } from "../copy/copy-unit.ts";
 import { endpointOf } from "../endpoint.ts";
@@ -38,6 +39,30 @@ const changes = [
   "REPLACE # SELECT seq, seq + 500 FROM seq_5_to_30",
 ];
 
+/** Returns a function that runs statements in the source, and expects the same rows in the target. */
+async function startMerging(columns: string, safeMode: boolean, shardMode: ShardMode = "pessimistic") {
+  await prepare(source, target, {
+    prepared: `CREATE TABLE t (${columns})`,
+    copied: "DO 0",
+    logged: onShards("CREATE TABLE # (id INT PRIMARY KEY, v INT); INSERT # SELECT seq, seq FROM seq_1_to_300"),
+  });
+  const usual = testSubtask(source, target, { mode: "all", name: "merged", shardMode, routes: [route] });
+  const config = { ...usual, syncer: { ...usual.syncer, safeMode } };
+  if (shardMode !== "") await expectSources(world, config, [config.sourceId], never);
+  await using copy = createCopyUnit(world, config, { worker: "w1" });
+  await copy.run(never);
+  await using connection = await openConnection(world, endpointOf(config.to), { mode: "bytes" });
+  const running = start(config, "w1", world, await loadCopyState(connection, config, "mariadb"));
+  onTestFinished(running.kill);
+  return async (step: string) => {
+    await source.sql(`USE d; ${step}`);
+    await synced(running, config);
+    const rows = await source.sql("SELECT '1' shard, id, v FROM d.t_1 UNION ALL SELECT '2', id, v FROM d.t_2 ORDER BY 1, 2");
+    // The rows of a shard that has waited are read again behind the others.
+    await expect.poll(() => target.sql("SELECT shard, id, v FROM d.t ORDER BY 1, 2"), { timeout: 30_000, message: step }).toEqual(rows);
+  };
+}
+
 describe.each([false, true])("safe mode %s", (safeMode) => {
   test.each([
     "",
@@ -47,29 +72,43 @@ describe.each([false, true])("safe mode %s", (safeMode) => {
     ", PRIMARY KEY (id, shard)",
     ", PRIMARY KEY (shard, id), UNIQUE (shard, v), own INT",
   ])("changes of one shard leave the other's rows alone in (id, v, shard%s)", async (more) => {
-    await prepare(source, target, {
-      prepared: `CREATE TABLE t (id INT NOT NULL, v INT, shard VARCHAR(9) ${more})`,
-      copied: "DO 0",
-      logged: onShards("CREATE TABLE # (id INT PRIMARY KEY, v INT); INSERT # SELECT seq, seq FROM seq_1_to_300"),
-    });
-    const usual = testSubtask(source, target, { mode: "all", name: "merged", shardMode: "pessimistic", routes: [route] });
-    const config = { ...usual, syncer: { ...usual.syncer, safeMode } };
-    await expectSources(world, config, [config.sourceId], never);
-    await using copy = createCopyUnit(world, config, { worker: "w1" });
-    await copy.run(never);
-    await using connection = await openConnection(world, endpointOf(config.to), { mode: "bytes" });
-    const running = start(config, "w1", world, await loadCopyState(connection, config, "mariadb"));
-    onTestFinished(running.kill);
+    const apply = await startMerging(`id INT NOT NULL, v INT, shard VARCHAR(9) ${more}`, safeMode);
     const steps = [
       ...changes.flatMap((change) => ["t_2", "t_1"].map((shard) => change.replace("#", shard))),
       ...["ALTER TABLE # ADD x INT", "ALTER TABLE # ADD KEY (x)"].map(onShards),
     ];
-    for (const step of steps) {
-      await source.sql(`USE d; ${step}`);
-      await synced(running, config);
-      const rows = await source.sql("SELECT '1' shard, id, v FROM d.t_1 UNION ALL SELECT '2', id, v FROM d.t_2 ORDER BY 1, 2");
-      expect(await target.sql("SELECT shard, id, v FROM d.t ORDER BY 1, 2"), step).toEqual(rows);
-    }
+    for (const step of steps) await apply(step);
     await expect.poll(() => target.sql("SHOW INDEX FROM d.t WHERE Key_name = 'x'"), { timeout: 30_000 }).toHaveLength(1);
   });
+});
+
+const uniqueKeys = async () =>
+  (
+    await target.sql(`SELECT CONCAT(INDEX_NAME, ' ', GROUP_CONCAT(COLUMN_NAME ORDER BY SEQ_IN_INDEX)) AS k FROM information_schema.STATISTICS
+      WHERE TABLE_SCHEMA = 'd' AND NON_UNIQUE = 0 GROUP BY INDEX_NAME ORDER BY INDEX_NAME`)
+  ).map(({ k }) => k);
+
+test.each(["pessimistic", "optimistic"] as const)(
+  "new keys get the extracted column in %s mode, and go with their own columns",
+  async (mode) => {
+    const apply = await startMerging("id INT NOT NULL, v INT, shard VARCHAR(9), PRIMARY KEY (id, shard)", true, mode);
+    for (const [alter, keys] of [
+      ["CREATE UNIQUE INDEX one ON # (v)", ["one v,shard", "PRIMARY id,shard"]],
+      ["ALTER TABLE # DROP KEY one, ADD u INT UNIQUE", ["PRIMARY id,shard", "u u,shard"]],
+      ["ALTER TABLE # DROP u", ["PRIMARY id,shard"]],
+      ["ALTER TABLE # DROP PRIMARY KEY, ADD PRIMARY KEY (id, v)", ["PRIMARY id,v,shard"]],
+      ["ALTER TABLE # DROP PRIMARY KEY", []],
+      ["ALTER TABLE # MODIFY id INT PRIMARY KEY", ["PRIMARY id,shard"]],
+    ] as const) {
+      await apply(onShards(alter));
+      await expect.poll(uniqueKeys, { timeout: 30_000, message: alter }).toEqual(keys);
+      await apply(onShards("UPDATE # SET v = v + 1000"));
+    }
+  },
+);
+
+test("so they do without shard-mode", async () => {
+  const apply = await startMerging("id INT NOT NULL, v INT, shard VARCHAR(9), PRIMARY KEY (id, shard)", true, "");
+  await apply("ALTER TABLE t_1 ADD UNIQUE one (v)");
+  expect(await uniqueKeys()).toEqual(["one v,shard", "PRIMARY id,shard"]);
 });

@@ -1,8 +1,9 @@
 /** Rewrites a routed statement so that it does in the target what it did in the source. */
-import type { DdlDialect, DdlStatement, TableDefinition } from "@skein/mysql";
+import type { AlterTable, DdlDialect, DdlStatement, TableDefinition } from "@skein/mysql";
 import { alterForMariadb, withFreeKeyNames } from "./core/alter-for-mariadb.ts";
 import { alterForMysql, alterForTidb } from "./core/alter-for-mysql.ts";
-import { asAlter, explicitAlter } from "./core/explicit-alter.ts";
+import { type AlteredTable, asAlter, explicitAlter } from "./core/explicit-alter.ts";
+import { withExtractedKeys } from "./core/extracted-keys.ts";
 import { withQuotedMembers } from "./core/unportable-defaults.ts";
 import type { DdlHandlerOptions } from "./ddl-options.ts";
 import { commentVersion } from "./server-defaults.ts";
@@ -27,15 +28,23 @@ async function spelledOut(
   before: TableDefinition | undefined,
   signal: AbortSignal,
 ): Promise<DdlStatement> {
-  const { flavor, sourceVersion, router, tables, tracker, dialect } = options;
+  const { router, tables, tracker } = options;
   if (before === undefined || (routed.kind !== "alterTable" && routed.kind !== "createIndex")) return routed;
   const to = router.route(before.schema, before.name);
   const target = await tables.targetDefinition(to.schema, to.table, signal);
   if (target === null) return routed;
   const table = { before, after: tracker.table(before.schema, before.name) ?? before, target };
-  const spelled = explicitAlter(routed.kind === "alterTable" ? routed : asAlter(routed), table);
-  const explicit = dialect === "mariadb" ? withFreeKeyNames(spelled, target) : spelled;
-  if (flavor === dialect && sourceVersion === commentVersion(options.target.serverVersion)) return explicit;
+  const alter = inDialect(options, explicitAlter(routed.kind === "alterTable" ? routed : asAlter(routed), table), table);
+  return withExtractedKeys(
+    alter,
+    target,
+    to.extracted.map(({ column }) => column),
+  );
+}
+
+function inDialect({ flavor, sourceVersion, dialect, target }: Options, alter: AlterTable, table: AlteredTable): AlterTable {
+  const explicit = dialect === "mariadb" ? withFreeKeyNames(alter, table.target) : alter;
+  if (flavor === dialect && sourceVersion === commentVersion(target.serverVersion)) return explicit;
   const quoted = withQuotedMembers(explicit, table.after);
   if (dialect === "tidb") return flavor === "mariadb" ? alterForTidb(quoted, table) : quoted;
   if (flavor === dialect) return quoted;

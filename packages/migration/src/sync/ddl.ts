@@ -378,7 +378,7 @@ export class DdlHandler {
   }
 
   #way(outline: StatementOutline, names: readonly PlaceName[], logged: LoggedDdl): DdlWay {
-    const { tables, online, flavor, target, sourceVersion } = this.#options;
+    const { tables, online, flavor, target, sourceVersion, router } = this.#options;
     const { event, sqlMode } = logged;
     if (online !== null && isSignedRetreat(online, outline, event)) return { kind: "rebuilt", why: "it begins the swap of gh-ost" };
     const differsByVersion = dependsOnVersion(event, { flavor, sqlMode }, sourceVersion, commentVersion(target.serverVersion));
@@ -390,6 +390,7 @@ export class DdlHandler {
       isToolTable: ({ schema, name }) => online?.isToolTable(schema, name) ?? false,
       isCopied: ({ schema, name }) => tables.isCopied(schema, name, event.end),
       mayBeCopied: ({ schema, name }) => tables.mayBeCopied(schema, name, event.end),
+      hasExtracted: ({ schema, name }) => router.route(schema, name).extracted.length > 0,
       hasFilter: !logged.isLetPass(),
     });
   }

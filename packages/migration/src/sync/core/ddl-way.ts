@@ -15,6 +15,8 @@ export interface WayFacts {
   readonly isCopied: (name: PlaceName) => boolean;
   /** Its copy ended after this statement. */
   readonly mayBeCopied: (name: PlaceName) => boolean;
+  /** Its route fills columns that only the target has. */
+  readonly hasExtracted: (name: PlaceName) => boolean;
   /** An event filter may leave out a part of such statements on these tables. */
   readonly hasFilter: boolean;
 }
@@ -44,6 +46,8 @@ export function ddlWay(outline: StatementOutline, facts: WayFacts): DdlWay {
   }
   if (!facts.isSameDialect) return { kind: "rebuilt", why: "the target has another dialect" };
   if (facts.hasFilter) return { kind: "rebuilt", why: "an event filter may exclude part of it" };
+  if (/^(?:alter table|create index)$/.test(outline.what) && names.some(facts.hasExtracted))
+    return { kind: "rebuilt", why: "the target's keys may need extracted columns" };
   if (exchangesNames(outline, facts.defaultSchema)) return { kind: "rebuilt", why: "only its single steps can be retried safely" };
   const like = outline.names.find(({ role }) => role === "like");
   if (like !== undefined && !isWanted({ schema: like.schema ?? facts.defaultSchema, name: like.name }))

@@ -97,6 +97,7 @@ describe("choosing how to apply a statement", () => {
       isToolTable: () => false,
       isCopied: () => false,
       mayBeCopied: () => false,
+      hasExtracted: () => false,
       hasFilter: false,
       ...change,
     });
