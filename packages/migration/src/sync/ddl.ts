@@ -58,7 +58,7 @@ import { startCounter } from "./table-counters.ts";
 import { realRenames } from "./temporary-renames.ts";
 import { TimeZones } from "./time-zones.ts";
 import { isSignedRetreat, ToolRuns } from "./tool-runs.ts";
-import { isDroppedForSwap } from "./tool-steps.ts";
+import { isCreatedByTool, isDroppedForSwap } from "./tool-steps.ts";
 import { runAsWritten, type WrittenDdlOptions } from "./written-ddl.ts";
 
 export class DdlHandler {
@@ -245,7 +245,7 @@ export class DdlHandler {
   }
 
   async #watchTools(outline: StatementOutline, logged: LoggedDdl, sharded: ShardDdl | null, signal: AbortSignal): Promise<DdlOutcome> {
-    const { online, flavor, shadowRows, saveOnline, shards } = this.#options;
+    const { online, flavor, shadowRows, saveOnline, shards, eventFilter } = this.#options;
     const { event } = logged;
     if (online === null) return nothingDone;
     const taken: DdlOutcome[] = [];
@@ -255,6 +255,9 @@ export class DdlHandler {
       shadowRows,
       isHeld: ({ ghostSchema: schema, ghostTable: table }) => shards?.holds.isHeld(shards.holdKey({ schema, table })) === true,
       save: saveOnline,
+      hasFilters: ({ schema, name }) => eventFilter.hasRulesFor(schema, name),
+      isCreatedByTool: (table) => isCreatedByTool(this.#options, table, event, signal),
+      isInTarget: (table) => this.#readBack.isThere(table, signal),
       takeAway: async (table) => {
         const drop: DdlStatement = { kind: "dropTables", tables: [table], ifExists: true };
         taken.push(await (sharded?.drop({ schema: table.schema, table: table.name }) ?? this.#rebuilt.run([drop], event, signal)));

@@ -162,6 +162,7 @@ export class RebuiltDdl {
     const [first] = names;
     if (first === undefined || !isWanted(first) || tables.isCopied(first.schema, first.name, event.end)) return;
     if (names.some(({ schema, name }) => online?.isToolTable(schema, name) === true)) return;
+    if (statementRenames(part).some(({ to }) => online?.isToolRename(first.schema, first.name, to.name) === true)) return;
     if (isIgnored(judgeStatement(this.#options, part, event)) || names.every(isWanted)) return;
     isIgnored(judgeStatement(this.#options, { kind: "dropTables", tables: [first], ifExists: true }, event));
   }

@@ -44,3 +44,30 @@ test("a cascading key that the tool adds is in doubt until the rows are found eq
   expect(await doubtsOf(await prepare(source, target, history("DELETE FROM p WHERE id = 1")))).toMatchObject([{ code: 36147 }]);
   expect(await warningsOf(await prepare(source, target, history("DO 0")))).toEqual([]);
 });
+
+test("event filters see only the ALTER of a tool, and a user's table with such a name as it is", async () => {
+  await using source = await startMariadb(world);
+  await using target = await startMariadb(world);
+  const history = {
+    copied: "CREATE TABLE t (id INT PRIMARY KEY); INSERT t VALUES (1)",
+    logged: `DROP TABLE IF EXISTS _t_ghc; CREATE TABLE _t_new (id INT PRIMARY KEY); ALTER TABLE _t_new ADD z INT DEFAULT 2; DROP TRIGGER IF EXISTS pt_osc_d_t_ins;
+      CREATE TRIGGER pt_osc_d_t_ins AFTER INSERT ON t FOR EACH ROW REPLACE _t_new (id) VALUES (NEW.id);
+      INSERT _t_new (id) SELECT id FROM t; RENAME TABLE t TO _t_old, _t_new TO t; DROP TABLE _t_old`,
+  };
+  const withFilter = async (events: string[], action: "Do" | "Ignore" | "Error", logged = history.logged) => ({
+    ...(await prepare(source, target, { ...history, logged })),
+    filters: [{ schemaPattern: "d", tablePattern: "", events, sqlPatterns: [], action }],
+  });
+  for (const [events, action] of [
+    [["incompatible ddl changes"], "Error"],
+    [["create table"], "Ignore"],
+    [["drop table"], "Ignore"],
+    [["all dml", "alter table"], "Do"],
+  ] as const) {
+    expect(await doubtsOf(await withFilter([...events], action)), action).toEqual([]);
+    expect(await target.sql("SELECT * FROM d.t")).toEqual([{ id: "1", z: "2" }]);
+    expect(await target.sql("SHOW TABLES FROM d")).toHaveLength(1);
+  }
+  await catchUp(await withFilter(["drop table"], "Ignore", "CREATE TABLE _t_new (id INT); INSERT _t_new VALUES (7)"));
+  expect(await target.sql("SELECT * FROM d._t_new")).toEqual([{ id: "7" }]);
+});

@@ -12,6 +12,7 @@ import {
 import type { OnlineDdl, OnlineDdlRecord } from "../filter/core/online-ddl.ts";
 import { renamesOf } from "./core/rename-evidence.ts";
 import type { ShadowRows } from "./core/shadow-rows.ts";
+import type { PlaceName } from "./core/written-statement.ts";
 
 export interface ToolRunsOptions {
   readonly online: OnlineDdl;
@@ -21,8 +22,13 @@ export interface ToolRunsOptions {
   readonly isHeld: (record: OnlineDdlRecord) => boolean;
   /** Makes a record durable, or forgets it. */
   readonly save: (record: OnlineDdlRecord, isForgotten: boolean) => Promise<void>;
+  /** Event filters would judge a tool's statements like the user's own, so its tables must then be known before its first trigger. */
+  readonly hasFilters: (table: PlaceName) => boolean;
+  /** Reads ahead in the binlog. */
+  readonly isCreatedByTool: (table: PlaceName) => Promise<boolean>;
+  readonly isInTarget: (table: PlaceName) => Promise<boolean>;
   /** Drops a table in the target that was followed like any other until now, and is still empty. */
-  readonly takeAway: (table: { readonly schema: string; readonly name: string }) => Promise<void>;
+  readonly takeAway: (table: PlaceName) => Promise<void>;
 }
 
 const signature = /\/\*\s*gh-ost\s*\*\//;
@@ -53,7 +59,7 @@ export class ToolRuns {
 
   /** Call before each statement. `parsed` is called only for tables that look like shadows. */
   async watch(outline: StatementOutline, event: QueryEvent, parsed: () => readonly DdlStatement[]): Promise<void> {
-    const { online, shadowRows, save, takeAway, isHeld } = this.#options;
+    const { online, shadowRows, save, takeAway, isHeld, hasFilters, isCreatedByTool } = this.#options;
     if (outline.what === "drop trigger") {
       const [, quoted, bare, trigger = ""] = droppedTrigger.exec(event.sql) ?? [];
       for (const record of online.detach(quoted ?? bare ?? event.schema, trigger, isHeld)) await save(record, false);
@@ -79,6 +85,7 @@ export class ToolRuns {
         const of = schemaOfName(each, outline, event.schema);
         const record = each.role !== "subject" || online.isToolTable(of, each.name) ? null : online.drop(of, each.name);
         if (record !== null) await save(record, true);
+        if (outline.what === "drop table" && (await this.#isAbsentLeftover({ schema: of, name: each.name }))) online.begin(of, each.name);
       }
       return;
     }
@@ -90,7 +97,10 @@ export class ToolRuns {
     if (online.isToolTable(schema, name)) return;
     // gh-ost shortens long names and can be given others. A shadow that does not name its table is followed like any other.
     const isMisnamed = outline.names.some(({ role, name: like }) => role === "like" && like !== realTable);
-    if (isSignedCreate(outline, event.sql) && !isMisnamed) {
+    const isTools = async () =>
+      isSignedCreate(outline, event.sql) ||
+      (isCreate && kind === "shadow" && hasFilters({ schema, name }) && (await isCreatedByTool({ schema, name })));
+    if (!isMisnamed && (await isTools())) {
       const record = online.begin(schema, name);
       if (record !== null) await save(record, false);
       return;
@@ -98,6 +108,13 @@ export class ToolRuns {
     if (kind !== "shadow") return;
     const record = this.#guess(outline.what, schema, name, parsed);
     if (record !== null) await save(record, false);
+  }
+
+  /** gh-ost begins by dropping what an earlier run may have left. The drop forgets the record again. */
+  async #isAbsentLeftover(table: PlaceName): Promise<boolean> {
+    const { online, hasFilters, isInTarget } = this.#options;
+    if (online.classify(table.name).kind === "real" || online.isToolTable(table.schema, table.name)) return false;
+    return hasFilters(table) && !(await isInTarget(table));
   }
 
   #guess(what: string, schema: string, name: string, parsed: () => readonly DdlStatement[]): OnlineDdlRecord | null {
