@@ -20,6 +20,7 @@ import { hasRowKey } from "../check/core/structure.ts";
 import { dmErrors } from "../errors.ts";
 import { type Route, type Router, withRoutedKeys } from "../filter/core/router.ts";
 import { hasIndex, nameOf } from "../shard/core/structure.ts";
+import { withExtractedColumns } from "../sync/core/extracted-keys.ts";
 import { outdatesPlans } from "../sync/core/outdates-plans.ts";
 import { commentVersion } from "../sync/server-defaults.ts";
 import { bytesOf, textOf } from "../target/core/meta-tables.ts";
@@ -135,7 +136,7 @@ export async function prepareTargetTable(
       ));
     if (!isMade) {
       const definition = withRoutedKeys(withoutIndexes(source.definition, late), options.router);
-      const { sql, notes } = targetCreateTable(withExtracted({ ...definition, schema: route.schema, name: route.table }, route), {
+      const { sql, notes } = targetCreateTable(withExtractedColumns({ ...definition, schema: route.schema, name: route.table }, route), {
         dialect: dialectOf(target),
         collations: target.collations,
         version: commentVersion(target.serverVersion),
@@ -282,23 +283,6 @@ export async function linkForeignKeys(target: Target, source: TableDefinition, r
   const found = await readTargetTable(target, route, signal);
   if (found !== null)
     await target.ddl(`ALTER TABLE ${targetName(route)} COMMENT ${bytesOf(quoteText(found.definition.comment ?? ""))}`, { signal });
-}
-
-/** Columns that a route adds, when they are not there already. */
-function withExtracted(table: TableDefinition, route: Route): TableDefinition {
-  const added = route.extracted.filter(({ column }) => !table.columns.some(({ name }) => name.toLowerCase() === column.toLowerCase()));
-  if (added.length === 0) return table;
-  return {
-    ...table,
-    columns: [
-      ...table.columns,
-      ...added.map(({ column }) => ({
-        name: column,
-        type: { name: "varchar" as const, length: 255, charset: "utf8mb4", collation: "utf8mb4_bin" },
-        nullable: true,
-      })),
-    ],
-  };
 }
 
 /** A duplicate that the table's stricter key explains becomes 36105. */

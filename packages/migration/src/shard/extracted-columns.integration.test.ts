@@ -6,7 +6,7 @@ import type { ShardMode } from "../config/subtask-config.ts";
 import { loadCopyState } from "../copy/copy-store.ts";
 import { createCopyUnit } from "../copy/copy-unit.ts";
 import { endpointOf } from "../endpoint.ts";
-import { prepare } from "../sync/testing/history.ts";
+import { doubtsOf, prepare } from "../sync/testing/history.ts";
 import { never, start, synced, world } from "../sync/testing/running-unit.ts";
 import { testSubtask } from "../testing/subtask.ts";
 import { expectSources } from "./task-locks.ts";
@@ -111,4 +111,21 @@ test("so they do without shard-mode", async () => {
   const apply = await startMerging("id INT NOT NULL, v INT, shard VARCHAR(9), PRIMARY KEY (id, shard)", true, "");
   await apply("ALTER TABLE t_1 ADD UNIQUE one (v)");
   expect(await uniqueKeys()).toEqual(["one v,shard", "PRIMARY id,shard"]);
+});
+
+test.each([
+  ["pessimistic", "CREATE TABLE # (id INT PRIMARY KEY, v INT UNIQUE)"],
+  ["", "CREATE TABLE IF NOT EXISTS # (id INT PRIMARY KEY, v INT UNIQUE)"],
+  ["optimistic", "CREATE TABLE # LIKE pattern"],
+] as const)("a table that the shards create later gets the extracted column, with shard-mode '%s' and %s", async (shardMode, create) => {
+  const usual = await prepare(source, target, {
+    copied: "CREATE TABLE pattern (id INT PRIMARY KEY, v INT UNIQUE)",
+    logged: onShards(`${create}; INSERT # VALUES (1, 1)`),
+  });
+  const config = { ...usual, shardMode, routes: [route] };
+  if (shardMode !== "") await expectSources(world, config, [config.sourceId], never);
+  expect(await doubtsOf(config)).toEqual([]);
+  expect(await target.sql("SELECT shard FROM d.t ORDER BY 1")).toEqual([{ shard: "1" }, { shard: "2" }]);
+  await target.sql("DROP TABLE d.pattern");
+  expect(await uniqueKeys()).toEqual(["PRIMARY id,shard", "v v,shard"]);
 });

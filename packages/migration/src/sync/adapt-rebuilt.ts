@@ -35,11 +35,7 @@ async function spelledOut(
   if (target === null) return routed;
   const table = { before, after: tracker.table(before.schema, before.name) ?? before, target };
   const alter = inDialect(options, explicitAlter(routed.kind === "alterTable" ? routed : asAlter(routed), table), table);
-  return withExtractedKeys(
-    alter,
-    target,
-    to.extracted.map(({ column }) => column),
-  );
+  return withExtractedKeys(alter, target, to);
 }
 
 function inDialect({ flavor, sourceVersion, dialect, target }: Options, alter: AlterTable, table: AlteredTable): AlterTable {

@@ -15,6 +15,7 @@ import {
 import { dmErrors } from "../errors.ts";
 import { withRoutedKeys } from "../filter/core/router.ts";
 import { excerpt } from "./core/excerpt.ts";
+import { withExtractedColumns } from "./core/extracted-keys.ts";
 import { type DdlHandlerOptions } from "./ddl-options.ts";
 import { commentVersion } from "./server-defaults.ts";
 
@@ -50,7 +51,7 @@ export function printRebuilt(
           name: routed.table.name,
         };
         const nextNumber = isPlain ? statement.options?.find(({ name }) => name === "AUTO_INCREMENT") : undefined;
-        return targetCreateTable(table, {
+        return targetCreateTable(withExtractedColumns(table, router.route(tracked.schema, tracked.name)), {
           ...printing,
           ifNotExists: statement.ifNotExists === true,
           ...(nextNumber === undefined ? {} : { nextNumber }),

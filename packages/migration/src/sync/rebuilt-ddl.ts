@@ -287,8 +287,8 @@ export class RebuiltDdl {
       pattern !== null &&
       statement.kind === "createTableLike" &&
       !(await this.#isInTarget(statement.like.schema ?? event.schema, statement.like.name, signal));
-    const isSpelledOut =
-      lacksPattern || (statement.kind === "createTable" && (await this.#learnCharset(statement.table, routed, event, signal)));
+    const hasOtherCharset = statement.kind === "createTable" && (await this.#learnCharset(statement.table, routed, event, signal));
+    const isSpelledOut = lacksPattern || hasOtherCharset || this.#lacksExtracted(statement, event);
     // CHARACTER SET DEFAULT means the schema's.
     if (statement.kind === "alterTable" && /\b(?:CHARSET|SET)\W+DEFAULT\b/i.test(event.sql))
       await this.#learnCharset(statement.table, routed, event, signal);
@@ -310,6 +310,13 @@ export class RebuiltDdl {
     await this.#checkNumbers(statement, before, names[0], signal);
     log.info("DDL is applied", { sql: excerpt(event.sql), target: target.flavor });
     return { ...nothingDone, changes, executed: 1 };
+  }
+
+  /** Whether it creates a table without the columns that its route fills. A pattern with such a route has them in the target. */
+  #lacksExtracted(statement: DdlStatement, event: QueryEvent): boolean {
+    const extracts = ({ schema = event.schema, name }: TableName) => this.#options.router.route(schema, name).extracted.length > 0;
+    if (statement.kind === "createTableLike") return extracts(statement.table) && !extracts(statement.like);
+    return statement.kind === "createTable" && extracts(statement.table);
   }
 
   #warnOfCollations(changes: readonly TrackedChange[]): void {

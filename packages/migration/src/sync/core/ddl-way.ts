@@ -46,8 +46,8 @@ export function ddlWay(outline: StatementOutline, facts: WayFacts): DdlWay {
   }
   if (!facts.isSameDialect) return { kind: "rebuilt", why: "the target has another dialect" };
   if (facts.hasFilter) return { kind: "rebuilt", why: "an event filter may exclude part of it" };
-  if (/^(?:alter table|create index)$/.test(outline.what) && names.some(facts.hasExtracted))
-    return { kind: "rebuilt", why: "the target's keys may need extracted columns" };
+  if (/^(?:alter table|create (?:table|index))/.test(outline.what) && names.some(facts.hasExtracted))
+    return { kind: "rebuilt", why: "the target's table and its keys may need extracted columns" };
   if (exchangesNames(outline, facts.defaultSchema)) return { kind: "rebuilt", why: "only its single steps can be retried safely" };
   const like = outline.names.find(({ role }) => role === "like");
   if (like !== undefined && !isWanted({ schema: like.schema ?? facts.defaultSchema, name: like.name }))

@@ -1,10 +1,25 @@
 /** A shard's key is unique only among its own rows. In the merged table it needs the columns that tell the shards apart. */
-import { type AlterChange, type AlterTable, type IndexPart, isKeptAsBlob, sameName, type TableDefinition } from "@skein/mysql";
+import { type AlterChange, type AlterTable, findColumn, type IndexPart, isKeptAsBlob, sameName, type TableDefinition } from "@skein/mysql";
 
+import type { Route } from "../../filter/core/router.ts";
 import { isUnique } from "../../shard/core/structure.ts";
 
-/** `extracted`: the names of the columns that the table's route fills. */
-export function withExtractedKeys(alter: AlterTable, target: TableDefinition, extracted: readonly string[]): AlterTable {
+/** Holds any name twice, and three of them leave room in a key. */
+const extractedType = { name: "varchar", length: 128, charset: "utf8mb4", collation: "utf8mb4_bin" } as const;
+
+/** For a table that the target has yet to get. */
+export function withExtractedColumns(table: TableDefinition, { extracted }: Route): TableDefinition {
+  const added = extracted.filter(({ column }) => findColumn(table.columns, column) === undefined);
+  const parts = added.map(({ column }) => ({ column }));
+  return {
+    ...table,
+    columns: [...table.columns, ...added.map(({ column }) => ({ name: column, type: extractedType, nullable: false, defaultSql: "''" }))],
+    indexes: table.indexes.map((index) => (isUnique(index.kind) ? { ...index, parts: [...index.parts, ...parts] } : index)),
+  };
+}
+
+export function withExtractedKeys(alter: AlterTable, target: TableDefinition, route: Route): AlterTable {
+  const extracted = route.extracted.map(({ column }) => column);
   const added = extracted.flatMap((name) => keyPart(name, target) ?? []);
   if (added.length === 0) return alter;
   const changes = alter.changes.flatMap(withKeysApart).map((change): AlterChange => {
@@ -20,7 +35,7 @@ export function withExtractedKeys(alter: AlterTable, target: TableDefinition, ex
 function keyPart(name: string, { indexes, columns }: TableDefinition): IndexPart | null {
   const keyed = indexes.flatMap((index) => (isUnique(index.kind) ? index.parts : [])).find(({ column }) => sameName(column ?? "", name));
   if (keyed !== undefined) return keyed;
-  const column = columns.find((each) => sameName(each.name, name));
+  const column = findColumn(columns, name);
   if (column === undefined || isKeptAsBlob(column.type.name) || indexes.some(({ kind }) => kind === "primary")) return null;
   return { column: column.name };
 }
