@@ -33,16 +33,29 @@ export async function tableRisks(
   signal: AbortSignal,
 ): Promise<CodedError[]> {
   const { source, target, logsCascades, replication } = migration;
-  const hasMysql = source.flavor === "mysql" || (target.flavor === "mysql" && !target.isTiDB);
   const cascadesDiffer = replication !== null && !logsCascades.source && logsCascades.target;
   return [
-    ...valueRisks(own, there, target.isTiDB, source.flavor !== target.flavor),
-    ...(hasMysql ? partitionRisks(own, there) : []),
-    ...(await unknownZoneRisks(target, there ?? own, signal)),
+    ...(await definitionRisks(own, there, source.flavor, target, signal)),
     ...versionRisks(own, there, source, target),
     ...(losesJsonTypes(source, target) ? jsonRisks(own, there) : []),
     ...(logsCascades.source || logsCascades.target ? keyOrderRisks(own, cascadesDiffer) : []),
     ...(replication === null ? [] : replicationRisks(own, there, migration, replication)),
+  ];
+}
+
+/** The part that needs no more of the source than a dump tells. */
+export async function definitionRisks(
+  own: TableDefinition,
+  there: TableDefinition | null,
+  flavor: Connection["flavor"],
+  target: Pick<Connection, "flavor" | "isTiDB" | "query">,
+  signal: AbortSignal,
+): Promise<CodedError[]> {
+  const hasMysql = flavor === "mysql" || (target.flavor === "mysql" && !target.isTiDB);
+  return [
+    ...valueRisks(own, there, target.isTiDB, flavor !== target.flavor),
+    ...(hasMysql ? partitionRisks(own, there) : []),
+    ...(await unknownZoneRisks(target, there ?? own, signal)),
   ];
 }
 

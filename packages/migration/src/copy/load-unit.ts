@@ -5,7 +5,7 @@
 
 import { type CodedError, TaskGroup, type World } from "@skein/base";
 import { comparePositions, formatPosition, type Position, quoteTable, type TableDefinition } from "@skein/mysql";
-import { jsonRisks } from "../check/core/value-risks.ts";
+import { defaultRisks, jsonRisks } from "../check/core/value-risks.ts";
 import { isUrl } from "../config/object-url.ts";
 import type { SubtaskConfig } from "../config/subtask-config.ts";
 import { endpointOf } from "../endpoint.ts";
@@ -204,7 +204,9 @@ class LoadUnit implements Unit {
         "metadata",
         "was written on a replica, and its SHOW MASTER STATUS is right only if that replica is the task's source",
       );
-    const tables = await prepareLoadedTables({ config, folder, files, target, flavor, log: this.#log, warnOfFile }, signal);
+    const omitted: CodedError[] = [];
+    const omit = (sequence: string) => omitted.push(dmErrors.sequenceOmitted([sequence]));
+    const tables = await prepareLoadedTables({ config, folder, files, target, flavor, log: this.#log, warnOfFile, omit }, signal);
     const begun = [...done].flatMap(([name, offset]) => (offset > 0 ? (files.get(name) ?? []) : []));
     const filled = new Set(begun.flatMap((file) => (file.kind === "data" ? `${file.schema}\0${file.table}` : [])));
     const planned = [...tables].map(([key, table]) => ({ ...table, hasRows: filled.has(key) }));
@@ -287,6 +289,7 @@ class LoadUnit implements Unit {
     }
     if (this.#config.mode !== "load&sync")
       this.#differences = [
+        ...omitted,
         ...(metadata === null ? [] : laterRowWarnings(metadata, tables.values())),
         ...(await tableDifferences({ target, flavor, log: this.#log }, tables.values(), signal)),
       ];
@@ -328,6 +331,8 @@ class LoadUnit implements Unit {
       const warn = (key: string, error: CodedError) =>
         storeWarning({ world: this.#world, target, config: this.#config }, `${name} ${key}`, error, signal);
       for (const { key, reason } of inexactValues(definition, isOwn)) await warn(key, dmErrors.rowsInDoubt([name, reason]));
+      // Only here is it known that the target's default comes from the printed one.
+      for (const risk of place.isNew ? defaultRisks(definition) : []) await warn(risk.detail, risk);
       if (isOwn || this.#flavor !== "mysql") continue;
       for (const [at, risk] of jsonRisks(definition, place.definition).entries()) await warn(`json ${at}`, risk);
     }

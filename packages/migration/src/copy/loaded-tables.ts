@@ -1,7 +1,7 @@
 /** Creates the schemas and tables of a dump in the target. */
 
 import type { Logger } from "@skein/base";
-import { defaultCollation, parseCreateTable, type ServerFlavor, type TableDefinition } from "@skein/mysql";
+import { defaultCollation, parseCreateTable, quoteTable, type ServerFlavor, type TableDefinition } from "@skein/mysql";
 import type { SubtaskConfig } from "../config/subtask-config.ts";
 import { dmErrors } from "../errors.ts";
 import type { Route, Router } from "../filter/core/router.ts";
@@ -47,6 +47,8 @@ interface Load {
   readonly flavor: ServerFlavor;
   readonly log: Logger;
   readonly warnOfFile: (file: string, reason: string) => Promise<void>;
+  /** Gets each sequence that the target cannot hold, by its quoted name. */
+  readonly omit: (sequence: string) => void;
 }
 
 export async function prepareLoadedTables(load: Load, signal: AbortSignal): Promise<Map<string, LoadedTable>> {
@@ -58,7 +60,10 @@ export async function prepareLoadedTables(load: Load, signal: AbortSignal): Prom
   const tables = new Map<string, LoadedTable>();
   for (const source of found.toSorted((a, b) => order(a) - order(b))) {
     const { schema, table, definition } = source;
-    if (tableKind(definition) === "sequence" && !takesSequences(target)) continue;
+    if (tableKind(definition) === "sequence" && !takesSequences(target)) {
+      load.omit(quoteTable(schema, table));
+      continue;
+    }
     const route = router.route(schema, table);
     const isCreated = await createSchema(target, route.schema, defaults.get(schema) ?? null, flavor, signal);
     if (isCreated && !load.files.values().some((file) => file.kind === "schema" && file.schema === schema))

@@ -1,4 +1,6 @@
 /** A task that is started again with other settings. */
+import { mkdtempDisposable } from "node:fs/promises";
+import { tmpdir } from "node:os";
 import { nodeWorld } from "@skein/base";
 import { currentPosition, openConnection } from "@skein/mysql";
 import { type DatabaseServer, startMariadb, startMysql } from "@skein/servers";
@@ -7,6 +9,8 @@ import { subtaskFromToml, subtaskToToml } from "../config/stored.ts";
 import type { SubtaskConfig } from "../config/subtask-config.ts";
 import { loadCopyState } from "../copy/copy-store.ts";
 import { createCopyUnit } from "../copy/copy-unit.ts";
+import { createDumpUnit } from "../copy/dump-unit.ts";
+import { createLoadUnit } from "../copy/load-unit.ts";
 import { endpointOf } from "../endpoint.ts";
 import { listWarnings } from "../target/row-warning-store.ts";
 import { testSubtask } from "../testing/subtask.ts";
@@ -633,4 +637,19 @@ test("under shard-mode, a database that the only source creates again with anoth
   } finally {
     await running.kill();
   }
+});
+
+test("a load reports the risks of the dump's tables, which the source may no longer have", async () => {
+  const logged = `SET NAMES utf8mb4; CREATE SEQUENCE s; CREATE TABLE g (id INT PRIMARY KEY, at TIMESTAMP NULL, day DATE AS (DATE(at)) STORED);
+    CREATE TABLE e (id INT PRIMARY KEY, mood VARCHAR(9) DEFAULT '👍') CHARSET utf8mb4`;
+  const usual = await prepare(mariadb, mysql, { copied: "DO 0", logged });
+  await mysql.sql("DROP DATABASE dm_meta");
+  await using folder = await mkdtempDisposable(`${tmpdir()}/skein-risks-`);
+  const config = { ...usual, mode: "load" as const, loader: { ...usual.loader, dir: `${folder.path}/dump` } };
+  await using dump = createDumpUnit(world, config);
+  await dump.run(never);
+  await mariadb.sql("DROP DATABASE d");
+  await using load = createLoadUnit(world, config, { worker: "w1" });
+  await load.run(never);
+  expect(load.status()).toMatchObject({ load: { warnings: [{ code: 26102 }, { code: 26143 }, { code: 26101 }] } });
 });

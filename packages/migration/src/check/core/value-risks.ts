@@ -76,6 +76,13 @@ export function memberRisks({ schema, name }: TableDefinition, existing: TableDe
     .map((column) => dmErrors.unprintableMember([`${quoteTable(schema, name)}.${quoteIdentifier(column.name)}`]));
 }
 
+/** The same for the defaults of a table that was made from this printed definition. */
+export function defaultRisks({ schema, name, columns }: TableDefinition): CodedError[] {
+  return columns
+    .filter((column) => mayHideEmoji(column) && !mayHideEmoji({ ...column, defaultSql: "" }))
+    .map((column) => dmErrors.unprintableMember([`${quoteTable(schema, name)}.${quoteIdentifier(column.name)}`]));
+}
+
 /** For a task with MySQL on either side, which reads such values anew in the charset of each session that opens the table. */
 export function partitionRisks(source: TableDefinition, existing: TableDefinition | null): CodedError[] {
   const { partitioning = "", columns } = existing ?? source;
