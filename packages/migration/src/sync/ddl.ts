@@ -14,8 +14,11 @@ import {
 } from "@skein/mysql";
 import { dmErrors } from "../errors.ts";
 import { isSystemSchema } from "../filter/core/table-filter.ts";
+import { hasRows } from "../live/servers.ts";
+import { tableName } from "../shard/core/group.ts";
 import { ShardDdl } from "../shard/shard-ddl.ts";
 import type { SourceShards } from "../shard/source-shards.ts";
+import { bytesOf } from "../target/core/meta-tables.ts";
 import { nullWhenClosed } from "../target/target-errors.ts";
 import type { SessionDefaults } from "./core/ddl-session.ts";
 import { type DdlWay, ddlWay } from "./core/ddl-way.ts";
@@ -245,10 +248,12 @@ export class DdlHandler {
   }
 
   async #watchTools(outline: StatementOutline, logged: LoggedDdl, sharded: ShardDdl | null, signal: AbortSignal): Promise<DdlOutcome> {
-    const { online, flavor, shadowRows, saveOnline, shards, eventFilter } = this.#options;
+    const { online, flavor, shadowRows, saveOnline, shards, eventFilter, router, tables, target } = this.#options;
     const { event } = logged;
     if (online === null) return nothingDone;
     const taken: DdlOutcome[] = [];
+    const targetOf = (schema: string, name: string) => tableName(router.route(schema, name));
+    const sharesTarget = ({ schema, name }: PlaceName) => targetOf(schema, name) === targetOf(schema, online.classify(name).realTable);
     const runs = new ToolRuns({
       online,
       flavor,
@@ -256,11 +261,16 @@ export class DdlHandler {
       isHeld: ({ ghostSchema: schema, ghostTable: table }) => shards?.holds.isHeld(shards.holdKey({ schema, table })) === true,
       save: saveOnline,
       hasFilters: ({ schema, name }) => eventFilter.hasRulesFor(schema, name),
+      sharesTarget,
+      isKnown: ({ schema, name }) => tables.current(schema, name) !== null || shards?.member({ schema, table: name }) !== undefined,
       isCreatedByTool: (table) => isCreatedByTool(this.#options, table, event, signal),
       isInTarget: (table) => this.#readBack.isThere(table, signal),
       takeAway: async (table) => {
         const drop: DdlStatement = { kind: "dropTables", tables: [table], ifExists: true };
-        taken.push(await (sharded?.drop({ schema: table.schema, table: table.name }) ?? this.#rebuilt.run([drop], event, signal)));
+        if (sharded !== null) return void taken.push(await sharded.drop({ schema: table.schema, table: table.name }));
+        // The shadow has no rows yet, so any that its target has are another table's.
+        const isOthers = sharesTarget(table) || (await hasRows(target, bytesOf(targetOf(table.schema, table.name)), signal));
+        taken.push(isOthers ? this.#rebuilt.trackOnly(drop, event) : await this.#rebuilt.run([drop], event, signal));
       },
     });
     await runs.watch(outline, event, () => logged.statements());

@@ -94,7 +94,7 @@ export class RebuiltDdl {
     const { schema = event.schema, name } = alter.table;
     if (!tables.isWanted(schema, name) || tables.isCopied(schema, name, event.end) || online?.isToolTable(schema, name) === true)
       return nothingDone;
-    return (await tables.track(schema, name, signal)) === null ? nothingDone : this.#trackOnly(alter, event);
+    return (await tables.track(schema, name, signal)) === null ? nothingDone : this.trackOnly(alter, event);
   }
 
   /** The source logs rows as its own ALTER has left the table, unless the operator's statements give its columns other names. */
@@ -113,7 +113,7 @@ export class RebuiltDdl {
     const replaced = before && tracker.table(before.schema, before.name);
     if (before === undefined || replaced === undefined) return outcome;
     tracker.setTable(before);
-    const [change] = this.#trackOnly(alter, event).changes;
+    const [change] = this.trackOnly(alter, event).changes;
     const namesOf = ({ columns }: TableDefinition) => JSON.stringify(columns.map(({ name }) => name.toLowerCase()).sort());
     if (change?.kind === "tableAltered" && namesOf(change.table) === namesOf(replaced))
       return merge([outcome, { ...nothingDone, changes: [change] }]);
@@ -277,7 +277,7 @@ export class RebuiltDdl {
     if (withheld !== null && !isRenamedInPlace) await warnOfReusedNames(this.#options, withheld, event, signal);
     if (passing !== null) return await this.#real(passing, event, signal, statement);
     if (isFiltered) await warnOfKeptRows(this.#options, statement, event, signal);
-    if (isFiltered || isRenamedInPlace) return this.#trackOnly(statement, event);
+    if (isFiltered || isRenamedInPlace) return this.trackOnly(statement, event);
 
     await this.#options.beforeExecute();
     if (statement.kind === "dropTables") await refuseLossByRename(this.#options, place, event, signal);
@@ -328,7 +328,7 @@ export class RebuiltDdl {
   /** The filters must pass both the rename and the drop that stands for it. */
   async #dropRenamed(rename: DdlStatement, table: TableName, event: QueryEvent, signal: AbortSignal): Promise<DdlOutcome> {
     const drop: DdlStatement = { kind: "dropTables", tables: [table], ifExists: true };
-    return isIgnored(judgeStatement(this.#options, rename, event)) ? this.#trackOnly(drop, event) : await this.#real(drop, event, signal);
+    return isIgnored(judgeStatement(this.#options, rename, event)) ? this.trackOnly(drop, event) : await this.#real(drop, event, signal);
   }
 
   async #createSchemas(statement: DdlStatement, event: QueryEvent, signal: AbortSignal): Promise<void> {
@@ -341,7 +341,8 @@ export class RebuiltDdl {
       await charsets.createRouted(schema, router.route(schema, name).schema, signal);
   }
 
-  #trackOnly(statement: DdlStatement, event: QueryEvent): DdlOutcome {
+  /** For a statement that must not reach the target. */
+  trackOnly(statement: DdlStatement, event: QueryEvent): DdlOutcome {
     const { tracker, tables, collationNames, log } = this.#options;
     let changes: readonly TrackedChange[] = [];
     try {

@@ -71,3 +71,13 @@ test("event filters see only the ALTER of a tool, and a user's table with such a
   await catchUp(await withFilter(["drop table"], "Ignore", "CREATE TABLE _t_new (id INT); INSERT _t_new VALUES (7)"));
   expect(await target.sql("SELECT * FROM d._t_new")).toEqual([{ id: "7" }]);
 });
+
+test("a run that was given up ends with its database", async () => {
+  await using source = await startMariadb(world);
+  await using target = await startMariadb(world);
+  const table = "CREATE TABLE t (id INT PRIMARY KEY)";
+  const logged = `CREATE /* gh-ost */ TABLE _t_gho LIKE t; DROP DATABASE d; CREATE DATABASE d; USE d; ${table};
+    CREATE TABLE _t_gho LIKE t; INSERT _t_gho VALUES (1)`;
+  await catchUp(await prepare(source, target, { copied: table, logged }));
+  expect(await target.sql("SELECT id FROM d._t_gho")).toEqual([{ id: "1" }]);
+});

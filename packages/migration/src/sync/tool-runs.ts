@@ -24,8 +24,13 @@ export interface ToolRunsOptions {
   readonly save: (record: OnlineDdlRecord, isForgotten: boolean) => Promise<void>;
   /** Event filters would judge a tool's statements like the user's own, so its tables must then be known before its first trigger. */
   readonly hasFilters: (table: PlaceName) => boolean;
+  /** Whether a route gives a tool's table the target of the one that the tool works on. */
+  readonly sharesTarget: (table: PlaceName) => boolean;
+  /** The task has copied or replicated it. */
+  readonly isKnown: (table: PlaceName) => boolean;
   /** Reads ahead in the binlog. */
   readonly isCreatedByTool: (table: PlaceName) => Promise<boolean>;
+  /** Under its routed name, which may be another table's. */
   readonly isInTarget: (table: PlaceName) => Promise<boolean>;
   /** Drops a table in the target that was followed like any other until now, and is still empty. */
   readonly takeAway: (table: PlaceName) => Promise<void>;
@@ -59,10 +64,18 @@ export class ToolRuns {
 
   /** Call before each statement. `parsed` is called only for tables that look like shadows. */
   async watch(outline: StatementOutline, event: QueryEvent, parsed: () => readonly DdlStatement[]): Promise<void> {
-    const { online, shadowRows, save, takeAway, isHeld, hasFilters, isCreatedByTool } = this.#options;
+    const { online, shadowRows, save, takeAway, isHeld } = this.#options;
     if (outline.what === "drop trigger") {
       const [, quoted, bare, trigger = ""] = droppedTrigger.exec(event.sql) ?? [];
       for (const record of online.detach(quoted ?? bare ?? event.schema, trigger, isHeld)) await save(record, false);
+      return;
+    }
+    if (outline.what === "drop database") {
+      const dropped = outline.names[0]?.schema ?? event.schema;
+      for (const record of online.records.filter((each) => each.ghostSchema === dropped && !isHeld(each))) {
+        online.forget(record);
+        await save(record, true);
+      }
       return;
     }
     const subject = outline.names.find(({ role }) => role === "subject");
@@ -97,10 +110,10 @@ export class ToolRuns {
     if (online.isToolTable(schema, name)) return;
     // gh-ost shortens long names and can be given others. A shadow that does not name its table is followed like any other.
     const isMisnamed = outline.names.some(({ role, name: like }) => role === "like" && like !== realTable);
-    const isTools = async () =>
-      isSignedCreate(outline, event.sql) ||
-      (isCreate && kind === "shadow" && hasFilters({ schema, name }) && (await isCreatedByTool({ schema, name })));
-    if (!isMisnamed && (await isTools())) {
+    if (
+      !isMisnamed &&
+      (isSignedCreate(outline, event.sql) || (isCreate && kind === "shadow" && (await this.#isShadowAtOnce({ schema, name }))))
+    ) {
       const record = online.begin(schema, name);
       if (record !== null) await save(record, false);
       return;
@@ -110,11 +123,16 @@ export class ToolRuns {
     if (record !== null) await save(record, false);
   }
 
+  async #isShadowAtOnce(table: PlaceName): Promise<boolean> {
+    const { hasFilters, isInTarget, isCreatedByTool } = this.#options;
+    return (hasFilters(table) || (await isInTarget(table))) && (await isCreatedByTool(table));
+  }
+
   /** gh-ost begins by dropping what an earlier run may have left. The drop forgets the record again. */
   async #isAbsentLeftover(table: PlaceName): Promise<boolean> {
-    const { online, hasFilters, isInTarget } = this.#options;
+    const { online, hasFilters, sharesTarget, isKnown, isInTarget } = this.#options;
     if (online.classify(table.name).kind === "real" || online.isToolTable(table.schema, table.name)) return false;
-    return hasFilters(table) && !(await isInTarget(table));
+    return sharesTarget(table) ? !isKnown(table) : hasFilters(table) && !(await isInTarget(table));
   }
 
   #guess(what: string, schema: string, name: string, parsed: () => readonly DdlStatement[]): OnlineDdlRecord | null {
