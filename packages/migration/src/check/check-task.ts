@@ -34,7 +34,7 @@ import { checkRowImages, readTablePairs } from "./row-image-check.ts";
 import { collidingKeys } from "./shard-keys.ts";
 import { open, readGrants, readSource, type Source, unreadableSchemas, variable } from "./source-facts.ts";
 import { structureProblems } from "./structure-check.ts";
-import { cutoverRisks, formerTaskRisks, overlapRisks, skippedLogRisks } from "./target-contents.ts";
+import { cutoverRisks, formerTaskRisks, mergeRisks, overlapRisks, skippedLogRisks } from "./target-contents.ts";
 
 export interface CheckOutcome {
   readonly passed: boolean;
@@ -460,6 +460,7 @@ function structureItems(
             problems.push(...warn(`${length} tables are merged into ${name}: without \`shard-mode\`, a schema change of one affects all`));
         const ofTask = first.subtask.mode === "dump" ? [] : sources.flatMap((source) => overlapRisks(source, started.filter(doesSync)));
         for (const source of sources) {
+          if (replicates) ofTask.push(...(await mergeRisks(source, started, target, signal)));
           problems.unshift(...(await ownSqlProblems(source, target, signal)));
           if (source.subtask.mode === "all") problems.unshift(...unevenSelection(source));
           if (isCopying) problems.unshift(...(await dumperProblems(source, target, signal)));

@@ -186,6 +186,20 @@ export function overlapRisks(origin: Source, others: readonly SubtaskConfig[]): 
   });
 }
 
+/** Tables that one of the other tasks has copied to from another source. */
+export async function mergeRisks(origin: Source, others: readonly SubtaskConfig[], target: Connection, signal: AbortSignal) {
+  const { name, sourceId, to } = origin.subtask;
+  const own = new Set(routedTables(origin).map(({ route }) => quoteTable(route.schema, route.table)));
+  const risks: CodedError[] = [];
+  for (const other of others) {
+    if (other.name === name || other.sourceId === sourceId || other.to.host !== to.host || other.to.port !== to.port) continue;
+    const sql = `SELECT target_schema, target_table FROM ${metaName(other, "copy_target")} WHERE id = ${quoteText(other.sourceId)}`;
+    const filled = (await rowsOrNone(target, sql, signal)).map(([schema, table]) => quoteTable(schema ?? "", table ?? ""));
+    risks.push(...filled.filter((table) => own.has(table)).map((table) => dmErrors.mergedWithTask([table, other.name])));
+  }
+  return risks;
+}
+
 const isSamePlace = (one: Route, other: Route) => one.schema === other.schema && one.table === other.table;
 
 /** A locked table must not hold up the prechecks. */

@@ -300,6 +300,17 @@ export const commonErrors = {
     (table: string, task: string) => `task ${task} already replicates ${table} to the same place, so its changes would be applied twice`,
     "Please stop one of the tasks, or leave the table out of one.",
   ),
+  mergedWithTask: check(
+    26154,
+    (table: string, task: string) =>
+      `task ${task} writes to ${table} too, from another source, so a TRUNCATE, DROP or ALTER in either source can take the rows or values of both`,
+    "Please put both sources into one task with `shard-mode`, or ignore such statements in the `filters` of both tasks.",
+  ),
+  emptyExtract: check(
+    26155,
+    (table: string, column: string) => `the route extracts no value from the name of ${table}, so its rows get an empty ${column}`,
+    "Please leave the table out if it is no shard, or correct the expression and the rows in the target.",
+  ),
   schemaDefaults: check(
     26121,
     (schema: string, own: string, other: string, alter: string) =>

@@ -278,6 +278,7 @@ export class ShardDdl {
       const problem = `${tableName(stranger)} gets the rows of ${tableName(part.table)}, which are not in the target`;
       throw dmErrors.ddlJob([excerpt(event.sql)], new Error(`${problem}; copy them there, and use \`binlog skip\``));
     }
+    if (part.kind !== "create") await this.#options.shards.noteOthersRows(part.table, this.#logged.signal);
     switch (part.kind) {
       case "alter":
         for (const other of turn.isSkipped ? [] : others.filter(isFollowed)) await this.#refuseMixing("exchange rows of", other);

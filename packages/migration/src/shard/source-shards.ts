@@ -24,6 +24,7 @@ import { structureOf } from "./core/structure.ts";
 import { noWaits, stillWaiting, type Waits, waitsOf } from "./core/waits.ts";
 import { createShardTables, GroupStore } from "./group-store.ts";
 import { KeyCollisions, protectsShards, type TaskSubtasks } from "./key-collisions.ts";
+import { hasOtherExtracts } from "./others-extracts.ts";
 
 export interface SourceShardsOptions {
   readonly world: World;
@@ -136,6 +137,14 @@ export class SourceShards {
 
   async isMerged(table: TableRef): Promise<boolean> {
     return (await this.#store.read(this.targetOf(table))).isMerged;
+  }
+
+  /** Call before a statement that may remove rows: those of another task make the table a merged one too. */
+  async noteOthersRows(table: TableRef, signal: AbortSignal): Promise<void> {
+    const { router, target } = this.#options;
+    const route = router.route(table.schema, table.table);
+    if (route.extracted.length === 0 || (await this.isMerged(table)) || !(await hasOtherExtracts(target, route, signal))) return;
+    await this.#update(this.targetOf(table), (group) => ({ group: { ...group, isMerged: true } }));
   }
 
   /** The tables of gh-ost and pt-online-schema-change are held with the table that they work on. */

@@ -340,6 +340,8 @@ async function warningsOf(
   const warnings = warning === null ? [] : [warning];
   const misread = misreadColumns(tracked(schema, name) ?? own.definition, own.definition, own.flavor);
   if (misread.length > 0) warnings.push(dmErrors.outdatedStructure([quoteTable(schema, name), misread.join(", ")]));
+  for (const { column, value } of names.router.route(schema, name).extracted)
+    if (value === "") warnings.push(dmErrors.emptyExtract([quoteTable(schema, name), column]));
   if (there === null) return warnings;
   return [...warnings, ...(await tableRisks(own.definition, there, migration, signal)), ...memberRisks(own.definition, there)];
 }

@@ -3,13 +3,15 @@ import { metastoreErrors } from "@skein/metastore";
 import { openConnection } from "@skein/mysql";
 import { type DatabaseServer, startMariadb } from "@skein/servers";
 import { afterAll, beforeAll, expect, test } from "vitest";
+import { checkTask } from "../check/check-task.ts";
 import type { RouteRule, SubtaskConfig } from "../config/subtask-config.ts";
 import { loadCopyState } from "../copy/copy-store.ts";
 import { endpointOf } from "../endpoint.ts";
+import { expectSources } from "../shard/task-locks.ts";
 import { testSubtask } from "../testing/subtask.ts";
 import type { CopyWatermarks } from "./tables.ts";
 import { catchUp, doubtsOf, prepare, warningsOf } from "./testing/history.ts";
-import { comparedWarnings, expectEqual, start, synced, world } from "./testing/running-unit.ts";
+import { comparedWarnings, expectEqual, never, start, synced, world } from "./testing/running-unit.ts";
 
 const servers = new AsyncDisposableStack();
 let source: DatabaseServer;
@@ -386,4 +388,68 @@ test.each([
   const found = await target.sql(`SELECT CONCAT_WS(' ', SCHEMA_NAME, DEFAULT_CHARACTER_SET_NAME, TABLE_NAME, TABLE_COLLATION) r
     FROM information_schema.SCHEMATA JOIN information_schema.TABLES ON TABLE_SCHEMA = SCHEMA_NAME WHERE SCHEMA_NAME IN ('d', 'g') ORDER BY 1`);
   expect(found.map(({ r }) => r)).toEqual(["d ascii stays ascii_general_ci", "g latin2 t ascii_general_ci"]);
+});
+
+const anyShard: RouteRule = { ...plain, schemaPattern: "d", tablePattern: "~s[0-9]", targetTable: "s" };
+
+test.each([
+  [
+    "pt-online-schema-change",
+    "CREATE TABLE _s1_new LIKE s1; ALTER TABLE _s1_new DROP v; #trigger; DROP TRIGGER pt_osc_d_s1_ins; DROP TABLE _s1_new",
+  ],
+  ["one whose trigger comes late", "CREATE TABLE _s1_new LIKE s1; SET timestamp = UNIX_TIMESTAMP() + 700; #trigger"],
+  ["gh-ost", "DROP TABLE IF EXISTS _s1_ghc; CREATE /* gh-ost */ TABLE _s1_gho LIKE s1; DROP TABLE _s1_gho"],
+])("a route that also matches the tables of %s leaves the merged rows alone", async (_name, run) => {
+  const trigger = "CREATE TRIGGER pt_osc_d_s1_ins AFTER INSERT ON s1 FOR EACH ROW REPLACE _s1_new (id) VALUES (NEW.id)";
+  const shards =
+    "CREATE TABLE s1 (id INT PRIMARY KEY, v INT); CREATE TABLE IF NOT EXISTS s2 LIKE s1; INSERT s1 VALUES (1, 1); INSERT s2 VALUES (2, 2)";
+  const logged = `${shards}; ${run.replace("#trigger", trigger)}; SET timestamp = DEFAULT; INSERT s2 VALUES (3, 3)`;
+  await catchUp({ ...(await prepare(source, target, { copied: "DO 0", logged })), routes: [anyShard] });
+  expect(await target.sql("SELECT GROUP_CONCAT(v ORDER BY id) AS v FROM d.s")).toEqual([{ v: "1,2,3" }]);
+});
+
+test("reorganizing a LIST partition of one shard stops the task, since it can delete the rows of others", async () => {
+  const list = "(id INT PRIMARY KEY) PARTITION BY LIST (id) (PARTITION p VALUES IN (1, 2))";
+  const logged = `CREATE TABLE s1 ${list}; CREATE TABLE s2 ${list}; INSERT s2 VALUES (2);
+    ALTER TABLE s1 REORGANIZE PARTITION p INTO (PARTITION p VALUES IN (1))`;
+  const config = await prepare(source, target, { copied: "DO 0", logged });
+  await expect(catchUp({ ...config, routes: [anyShard] })).rejects.toMatchObject({ code: 36151 });
+  expect(await target.sql("SELECT id FROM d.s")).toEqual([{ id: "2" }]);
+});
+
+const bySource: RouteRule = { ...plain, schemaPattern: "d", extractSource: { regexp: "(.*)", column: "origin" } };
+const withOrigin = (logged: string) => ({
+  prepared: "CREATE TABLE t (id INT, origin VARCHAR(32) NOT NULL DEFAULT '', PRIMARY KEY (id, origin))",
+  copied: "CREATE TABLE t (id INT PRIMARY KEY)",
+  logged: `INSERT t VALUES (1); ${logged}`,
+});
+
+test.each([
+  ["", "TRUNCATE t", 36140],
+  ["", "DROP DATABASE d", 36061],
+  ["pessimistic", "TRUNCATE t", 36140],
+] as const)("rows with another task's extracted value are kept with shard-mode '%s' at %s", async (shardMode, sql, code) => {
+  const config = { ...(await prepare(source, target, withOrigin(sql))), shardMode, routes: [bySource] };
+  await target.sql("INSERT d.t VALUES (1, 'other')");
+  if (shardMode !== "") await expectSources(world, config, [config.sourceId], never);
+  await expect(catchUp(config)).rejects.toMatchObject({ code });
+  expect(await target.sql("SELECT id FROM d.t WHERE origin = 'other'")).toHaveLength(1);
+});
+
+test("a table with only the task's own extracted value is emptied", async () => {
+  await catchUp({ ...(await prepare(source, target, withOrigin("TRUNCATE t"))), routes: [bySource] });
+  expect(await target.sql("SELECT * FROM d.t")).toEqual([]);
+});
+
+test("a name from which the route extracts nothing is reported", async () => {
+  const routes = [{ ...bySource, extractSource: null, extractTable: { regexp: "t_(.*)", column: "origin" }, tablePattern: "t*" }];
+  expect(await doubtsOf({ ...(await prepare(source, target, withOrigin("DO 0"))), routes })).toMatchObject([{ code: 26155 }]);
+});
+
+test("the precheck names another task that writes to the same table from another source", async () => {
+  const first = await prepare(source, target, withOrigin("DO 0"));
+  const second = { ...first, name: "second", sourceId: "other" };
+  const check = async (started: readonly SubtaskConfig[]) => JSON.stringify((await checkTask(world, [second], { started })).report);
+  expect(await check([first])).toContain("code=26154");
+  expect(await check([])).not.toContain("code=26154");
 });

@@ -16,6 +16,7 @@ import type { Route } from "../filter/core/router.ts";
 import { hasRows } from "../live/servers.ts";
 import { shardName, tableName } from "../shard/core/group.ts";
 import { changesCascades, refilledColumns, unevenColumns, valueLoss } from "../shard/core/value-loss.ts";
+import { hasOtherExtracts } from "../shard/others-extracts.ts";
 import type { TaskTable } from "../shard/task-tables.ts";
 import { bytesOf } from "../target/core/meta-tables.ts";
 import { nullWhenClosed } from "../target/target-errors.ts";
@@ -162,7 +163,7 @@ export async function isMerged(options: DdlHandlerOptions, table: PlaceName, eve
   return (await firstMerged(options, [table], event, signal)) !== null;
 }
 
-/** The first of the tables whose target has a source table besides them. Earlier rows are then applied, for the operator to work on. */
+/** The first of the tables whose target has a source table besides them, or its rows. Earlier rows are then applied, for the operator to work on. */
 async function firstMerged(options: DdlHandlerOptions, names: readonly PlaceName[], event: QueryEvent, signal: AbortSignal) {
   const { taskTables, tables, router, online, beforeExecute } = options;
   const followed = names.filter(
@@ -174,8 +175,9 @@ async function firstMerged(options: DdlHandlerOptions, names: readonly PlaceName
     isOwnSource && names.some((each) => each.schema === schema && each.name === table);
   const others = (await taskTables(signal)).filter((each) => !isNamed(each) && (online?.classify(each.table).kind ?? "real") === "real");
   for (const { schema, name } of followed) {
-    const target = tableName(router.route(schema, name));
-    if (!others.some(({ route }) => tableName(route) === target)) continue;
+    const own = router.route(schema, name);
+    const target = tableName(own);
+    if (!others.some(({ route }) => tableName(route) === target) && !(await hasOtherExtracts(options.target, own, signal))) continue;
     await beforeExecute();
     return { shard: quoteTable(schema, name), target };
   }
@@ -219,6 +221,7 @@ export async function refuseSharedSchema(
     else if (dropped === target.metaSchema) problem = `it would drop ${dropped}, which holds the checkpoints`;
     else if (sharer !== undefined) problem = `it would drop ${dropped}, where ${shardName(sharer)} goes too`;
     else if (!tables.isWanted(schema, there.table)) problem = `it would also drop ${name}, which the task does not migrate`;
+    else if (await hasOtherExtracts(target, router.route(schema, there.table), signal)) problem = `it would drop others' rows with ${name}`;
     if (problem === null) continue;
     throw dmErrors.ddlJob([excerpt(event.sql)], new Error(`in the target, ${problem}; ${advice}`));
   }

@@ -14,6 +14,7 @@ import {
   typeFacts,
 } from "@skein/mysql";
 import { isCascading } from "../../sync/core/foreign-key-roles.ts";
+import { dropsUnlisted } from "../../sync/core/row-set-effects.ts";
 import { dropsDuplicates, followsRow, retiredBy } from "./change.ts";
 import { columnOf, fillsAlike, hasKey, holds, nameOf, readsClock } from "./structure.ts";
 
@@ -29,6 +30,7 @@ export function valueLoss(
 ): string | null {
   const alters = parts.filter((part) => part.kind === "alterTable");
   for (const part of alters) {
+    if (dropsUnlisted(part.changes, target)) return "deletes the rows whose values are no longer listed";
     const loss = statedLoss(part, target);
     if (loss !== null) return loss;
   }

@@ -13,15 +13,18 @@ export function effectsOfOtherRows(statement: DdlStatement, before: TableDefinit
   if (statement.kind !== "alterTable") return [];
   const { changes, ignore } = statement;
   const numbered = changes.flatMap((change) => numberedRows(change, before) ?? []);
-  // Rows whose value no new partition lists are deleted without a word.
-  const dropsUnlisted = /^LIST\b/i.test(before.partitioning ?? "") && changes.some(({ kind }) => kind === "reorganizePartition");
   return [
-    ...(dropsUnlisted ? [{ effect: "delete those whose values are no longer listed", condition: "TRUE" }] : []),
+    ...(dropsUnlisted(changes, before) ? [{ effect: "delete those whose values are no longer listed", condition: "TRUE" }] : []),
     ...numbered.map((condition) => ({ effect: "give them other numbers, and later changes would hit the wrong ones", condition })),
     ...(ignore === true && changes.some((change) => addsRule(change) || convertsValues(change))
       ? [{ effect: "drop other duplicates, or other rows that break the new rule", condition: "TRUE" }]
       : []),
   ];
+}
+
+/** Rows whose value no new partition lists are deleted without a word. */
+export function dropsUnlisted(changes: readonly AlterChange[], { partitioning = "" }: TableDefinition): boolean {
+  return /^LIST\b/i.test(partitioning) && changes.some(({ kind }) => kind === "reorganizePartition");
 }
 
 function numberedRows(change: AlterChange, before: TableDefinition): string | null {
