@@ -1,9 +1,12 @@
 /** Migration into Skein's own SQL server, which answers as TiDB. */
+import { mkdtempDisposable, writeFile } from "node:fs/promises";
 import { connect, createServer } from "node:net";
+import { tmpdir } from "node:os";
 import { type DatabaseServer, sql, startMariadb, startMysql } from "@skein/servers";
 import { openDatabase } from "@skein/sql/testing";
 import { afterAll, beforeAll, expect, test } from "vitest";
 import { checkTask } from "../../packages/migration/src/check/check-task.ts";
+import { createLoadUnit } from "../../packages/migration/src/copy/load-unit.ts";
 import { betweenFamilies, fromMariadb } from "../../packages/migration/src/sync/testing/dialect-histories.ts";
 import {
   check,
@@ -13,7 +16,7 @@ import {
   reportedDifferences,
   warningsOf,
 } from "../../packages/migration/src/sync/testing/history.ts";
-import { expectEqual, world } from "../../packages/migration/src/sync/testing/running-unit.ts";
+import { expectEqual, never, world } from "../../packages/migration/src/sync/testing/running-unit.ts";
 
 const servers = new AsyncDisposableStack();
 let source: DatabaseServer;
@@ -151,4 +154,19 @@ test("JSON that arrives as text is announced also for a new table, and compared 
   const logged = "CREATE TABLE t (id INT PRIMARY KEY, j JSON); INSERT t VALUES (1, JSON_OBJECT('p', 1.50)); ALTER TABLE t ADD n INT";
   const config = await prepare(mysql, target, { copied: "CREATE TABLE first (id INT PRIMARY KEY)", logged });
   expect((await warningsOf(config)).map(({ code }) => code)).toEqual([26105]);
+});
+
+test.each([
+  ["(1, 3), (3, 3)", [{ code: 34034, detail: expect.stringContaining("has twice") }]],
+  ["(4, 3), (3, 3)", []],
+])("a load of a dump with the keys 1, 2 and %s reports those that it has twice", async (rows, warnings) => {
+  const usual = await prepare(source, target, { copied: "DO 0", logged: "DO 0" });
+  await target.sql("DROP DATABASE dm_meta");
+  await using folder = await mkdtempDisposable(`${tmpdir()}/skein-twice-`);
+  await writeFile(`${folder.path}/metadata`, "Started dump at: 2024-01-01 00:00:00\nFinished dump at: 2024-01-01 00:00:01\n");
+  await writeFile(`${folder.path}/d.t-schema.sql`, "CREATE TABLE t (id INT PRIMARY KEY, v INT);");
+  await writeFile(`${folder.path}/d.t.sql`, `INSERT INTO t VALUES (1, 1), (2, 2); INSERT INTO t VALUES ${rows};`);
+  await using load = createLoadUnit(world, { ...usual, mode: "load", loader: { ...usual.loader, dir: folder.path } }, { worker: "w1" });
+  await load.run(never);
+  expect(load.status()).toMatchObject({ load: { warnings } });
 });

@@ -83,8 +83,8 @@ export async function loadFile(load: FileLoad, file: DataFile, table: LoadedTabl
   };
   const isOwn = isOwnDump(dump.metadata.toString("utf8"));
   const expected = {
-    // Only MariaDB and MySQL say how many rows a statement had.
-    duplicates: target.isTiDB || !table.place.isNew || config.loader.onDuplicateLogical !== "",
+    // TiDB is not known to say how many rows a statement had.
+    duplicates: (target.isTiDB && target.isSkein !== true) || !table.place.isNew || config.loader.onDuplicateLogical !== "",
     // Skein writes each value exactly, even one that its column holds only with a warning.
     warnings: isOwn,
   };
