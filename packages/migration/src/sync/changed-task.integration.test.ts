@@ -653,3 +653,10 @@ test("a load reports the risks of the dump's tables, which the source may no lon
   await load.run(never);
   expect(load.status()).toMatchObject({ load: { warnings: [{ code: 26102 }, { code: 26143 }, { code: 26101 }] } });
 });
+
+test("a FLOAT's default that a partial row image omits keeps its value in a DOUBLE", async () => {
+  const table = (type: string) => `CREATE TABLE t (id INT PRIMARY KEY, f ${type} DEFAULT 1.1)`;
+  const logged = "SET binlog_row_image = MINIMAL; INSERT t (id) VALUES (1)";
+  await catchUp(await prepare(mariadb, other, { prepared: table("DOUBLE"), copied: table("FLOAT"), logged }));
+  expect(await other.sql("SELECT f FROM d.t")).toEqual([{ f: "1.100000023841858" }]);
+});

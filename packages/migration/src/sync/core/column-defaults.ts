@@ -22,6 +22,8 @@ export function defaultSqlFor(source: ColumnDefinition, target: ColumnDefinition
   if (!/^(?:'|x'|0x|-?\d)/i.test(defaultSql)) return null;
   // The target's own default has all digits and characters, even those that servers do not print.
   const bare = (sql?: string) => (type.name === "float" ? Number(sql?.replaceAll("'", "")) : sql);
+  // A DOUBLE would keep the digits that the source's FLOAT rounds away.
+  if (type.name === "float" && target?.type.name === "double") return String(Math.fround(Number(bare(defaultSql))));
   if (bare(defaultSql) === bare(target?.defaultSql)) return "DEFAULT";
   // A TIMESTAMP in a statement is in its session's time zone, which a definition does not keep.
   if (type.name === "timestamp") return null;
