@@ -3,7 +3,7 @@ import { type CodedError, isCodedError } from "@skein/base";
 import { type Connection, parseCreateTable, quoteTable, type TableDefinition } from "@skein/mysql";
 import { exactFloatDefaults } from "../copy/float-defaults.ts";
 import { dmErrors } from "../errors.ts";
-import { type Router, withRoutedKeys } from "../filter/core/router.ts";
+import { type Router, withoutExtracted, withRoutedKeys } from "../filter/core/router.ts";
 import type { PlaceName } from "../sync/core/written-statement.ts";
 import type { NameFolding } from "../sync/server-defaults.ts";
 import {
@@ -12,7 +12,6 @@ import {
   type Families,
   keyOrderDifferences,
   parentDifferences,
-  withoutExtracted,
 } from "../target/core/definition-differences.ts";
 import { bytesOf } from "../target/core/meta-tables.ts";
 import { shownTable, tableText } from "../target/core/shown-table.ts";
@@ -41,7 +40,7 @@ export interface TargetNames extends Pick<Families, "formerCollations"> {
 export async function compareDefinition(
   own: Shown,
   target: Connection,
-  { router, foldName, formerCollations }: TargetNames,
+  { router, foldName, formerCollations: former }: TargetNames,
   signal: AbortSignal,
 ): Promise<ComparedDefinition> {
   const { schema, name } = own.definition;
@@ -50,6 +49,8 @@ export async function compareDefinition(
   const other = await showTable(target, { schema: route.schema, name: route.table }, signal);
   if (other === null) return { there: null, warning: differs([`${quoteTable(route.schema, route.table)} is missing or unreadable`]) };
   const there = withoutExtracted(other.definition, route);
+  // The old side may have several that MySQL replaces by the same one.
+  const formerCollations = former?.filter((collation) => other.text.includes(collation));
   const differences = definitionDifferences(own.definition, there, {
     source: own.flavor,
     target: target.isTiDB ? "tidb" : target.flavor,

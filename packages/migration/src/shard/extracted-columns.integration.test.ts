@@ -129,3 +129,26 @@ test.each([
   await target.sql("DROP TABLE d.pattern");
   expect(await uniqueKeys()).toEqual(["PRIMARY id,shard", "v v,shard"]);
 });
+
+test.each([
+  ["id, shard", "CREATE TABLE c_# (id INT PRIMARY KEY, t INT, up INT, $key, CONSTRAINT up_# FOREIGN KEY (up) REFERENCES c_# (id))"],
+  ["shard, id", "CREATE TABLE c_# (id INT PRIMARY KEY, t INT, $key)"],
+  ["id, shard", "CREATE TABLE c_# (id INT PRIMARY KEY, t INT); ALTER TABLE c_# ADD $key"],
+])("a later foreign key to a parent with the key (%s) cascades within one shard: %s", async (parentKey, create) => {
+  const key = "FOREIGN KEY (t) REFERENCES t_# (id) ON DELETE CASCADE";
+  const statements = `CREATE TABLE t_# (id INT PRIMARY KEY); INSERT t_# VALUES (1); ${create.replace("$key", key)}; INSERT c_# (id, t) VALUES (1, 1)`;
+  const logged = statements.split(";").flatMap((sql) => ["1", "2"].map((shard) => sql.replaceAll("#", shard)));
+  const usual = await prepare(source, target, {
+    prepared: `CREATE TABLE t (id INT, shard VARCHAR(9) COLLATE utf8mb4_bin, PRIMARY KEY (${parentKey}))`,
+    copied: "DO 0",
+    logged: `${logged.join(";")}; DELETE FROM t_1`,
+  });
+  const children = { ...route, tablePattern: "c_*", targetTable: "c", extractTable: { regexp: "c_(.*)", column: "shard" } };
+  const config = { ...usual, shardMode: "pessimistic" as const, routes: [route, children] };
+  await expectSources(world, config, [config.sourceId], never);
+  const running = start(config);
+  onTestFinished(running.kill);
+  await synced(running, config);
+  const rows = () => target.sql("SELECT shard FROM d.t UNION ALL SELECT shard FROM d.c");
+  await expect.poll(rows, { timeout: 30_000 }).toEqual([{ shard: "2" }, { shard: "2" }]);
+});

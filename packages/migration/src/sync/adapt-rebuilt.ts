@@ -4,8 +4,10 @@ import { alterForMariadb, withFreeKeyNames } from "./core/alter-for-mariadb.ts";
 import { alterForMysql, alterForTidb } from "./core/alter-for-mysql.ts";
 import { type AlteredTable, asAlter, explicitAlter } from "./core/explicit-alter.ts";
 import { withExtractedKeys } from "./core/extracted-keys.ts";
+import { alterWithReferences } from "./core/extracted-references.ts";
 import { withQuotedMembers } from "./core/unportable-defaults.ts";
 import type { DdlHandlerOptions } from "./ddl-options.ts";
+import { readExtractedReferences } from "./merged-parents.ts";
 import { commentVersion } from "./server-defaults.ts";
 
 type Options = DdlHandlerOptions & { readonly dialect: DdlDialect };
@@ -35,7 +37,7 @@ async function spelledOut(
   if (target === null) return routed;
   const table = { before, after: tracker.table(before.schema, before.name) ?? before, target };
   const alter = inDialect(options, explicitAlter(routed.kind === "alterTable" ? routed : asAlter(routed), table), table);
-  return withExtractedKeys(alter, target, to);
+  return alterWithReferences(withExtractedKeys(alter, target, to), await readExtractedReferences(options, table.after, signal));
 }
 
 function inDialect({ flavor, sourceVersion, dialect, target }: Options, alter: AlterTable, table: AlteredTable): AlterTable {

@@ -16,20 +16,23 @@ import { dmErrors } from "../errors.ts";
 import { withRoutedKeys } from "../filter/core/router.ts";
 import { excerpt } from "./core/excerpt.ts";
 import { withExtractedColumns } from "./core/extracted-keys.ts";
+import { tableWithReferences } from "./core/extracted-references.ts";
 import { type DdlHandlerOptions } from "./ddl-options.ts";
+import { readExtractedReferences } from "./merged-parents.ts";
 import { commentVersion } from "./server-defaults.ts";
 
 /**
  * Prints the statement for the target, spelling out defaults that may differ. A unique key with another collation treats other values
  * as equal, which would lose rows.
  */
-export function printRebuilt(
+export async function printRebuilt(
   options: DdlHandlerOptions & { readonly dialect: DdlDialect },
   statement: DdlStatement,
   routed: DdlStatement,
   event: QueryEvent,
   isSpelledOut: boolean,
-): string {
+  signal: AbortSignal,
+): Promise<string> {
   const { dialect, tracker, router, log, flavor, spellOut, sourceVersion, target, definitions } = options;
   const note = (text: string, isStorage = false) => {
     log.warn("the statement differs in the target", { note: text, sql: excerpt(event.sql) });
@@ -51,7 +54,8 @@ export function printRebuilt(
           name: routed.table.name,
         };
         const nextNumber = isPlain ? statement.options?.find(({ name }) => name === "AUTO_INCREMENT") : undefined;
-        return targetCreateTable(withExtractedColumns(table, router.route(tracked.schema, tracked.name)), {
+        const merged = withExtractedColumns(table, router.route(tracked.schema, tracked.name));
+        return targetCreateTable(tableWithReferences(merged, await readExtractedReferences(options, tracked, signal)), {
           ...printing,
           ifNotExists: statement.ifNotExists === true,
           ...(nextNumber === undefined ? {} : { nextNumber }),

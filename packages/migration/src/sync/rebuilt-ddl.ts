@@ -302,7 +302,8 @@ export class RebuiltDdl {
     const changes = this.#track(whole ?? (await this.#withEngine(statement, place, event, signal)), event);
     const options = { ...this.#options, dialect: this.#dialect };
     const adapted = await adaptRebuilt(options, routed, before, tables.constraintsCopiedAfter(place.schema, event.end), signal);
-    const skipped = await executeRebuilt(options, adapted, printRebuilt(options, statement, adapted, event, isSpelledOut), event, signal);
+    const sql = await printRebuilt(options, statement, adapted, event, isSpelledOut, signal);
+    const skipped = await executeRebuilt(options, adapted, sql, event, signal);
     if (statement.kind !== "alterDatabase" || setsCharset(statement)) this.#warnOfCollations(changes);
     if (database !== undefined) this.#options.charsets.follow(database, setsCharset(statement) ? (tracker.schema(database) ?? null) : null);
     tables.forget();

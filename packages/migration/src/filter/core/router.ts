@@ -128,9 +128,20 @@ export function withRoutedKeys(table: TableDefinition, router: Router): TableDef
   return { ...table, foreignKeys };
 }
 
-/** A target's table without the columns that the route adds, also in its keys. */
+/** The target's table without the columns that its route fills, also in its keys. */
 export function withoutExtracted(table: TableDefinition, { extracted }: Route): TableDefinition {
-  const isOwn = (name: string | null) => extracted.every(({ column }) => column.toLowerCase() !== name?.toLowerCase());
+  const added = new Set(extracted.map(({ column }) => column.toLowerCase()));
+  const isOwn = (column: string | null) => !added.has(column?.toLowerCase() ?? "");
   const indexes = table.indexes.map((index) => ({ ...index, parts: index.parts.filter(({ column }) => isOwn(column)) }));
-  return { ...table, columns: table.columns.filter(({ name }) => isOwn(name)), indexes: indexes.filter(({ parts }) => parts.length > 0) };
+  const foreignKeys = table.foreignKeys.map((key) => ({
+    ...key,
+    columns: key.columns.filter(isOwn),
+    referencedColumns: key.referencedColumns.filter(isOwn),
+  }));
+  return {
+    ...table,
+    columns: table.columns.filter(({ name }) => isOwn(name)),
+    indexes: indexes.filter(({ parts }) => parts.length > 0),
+    foreignKeys,
+  };
 }

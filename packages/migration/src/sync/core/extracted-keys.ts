@@ -1,6 +1,5 @@
 /** A shard's key is unique only among its own rows. In the merged table it needs the columns that tell the shards apart. */
 import { type AlterChange, type AlterTable, findColumn, type IndexPart, isKeptAsBlob, sameName, type TableDefinition } from "@skein/mysql";
-
 import type { Route } from "../../filter/core/router.ts";
 import { isUnique } from "../../shard/core/structure.ts";
 

@@ -1,7 +1,7 @@
 import { parseCreateTable, type ServerFlavor } from "@skein/mysql";
 import { expect, test } from "vitest";
-import { createRouter } from "../../filter/core/router.ts";
-import { crossShardCascades, definitionDifferences, withoutExtracted } from "./definition-differences.ts";
+import { createRouter, withoutExtracted } from "../../filter/core/router.ts";
+import { crossShardCascades, definitionDifferences } from "./definition-differences.ts";
 
 function differences([source, ours]: readonly [ServerFlavor, string], [target, theirs]: readonly [ServerFlavor, string]): string[] {
   const parse = (flavor: ServerFlavor, text: string) => parseCreateTable(`CREATE TABLE t ${text}`, { flavor, schema: "s" });

@@ -26,7 +26,7 @@ import {
   unquote,
 } from "@skein/mysql";
 import { mentions } from "../../check/core/dependencies.ts";
-import type { Route, Router } from "../../filter/core/router.ts";
+import type { Router } from "../../filter/core/router.ts";
 import { isCascading } from "../../sync/core/foreign-key-roles.ts";
 import { hashedPartitions, partitionBounds } from "./partition-bounds.ts";
 import { jsonCheckedColumn } from "./shown-table.ts";
@@ -71,24 +71,6 @@ export function definitionDifferences(source: TableDefinition, target: TableDefi
     ...(families.source === families.target ? [] : source.columns.flatMap(binaryMembers)),
     ...expressionDifferences(source, target, families),
   ];
-}
-
-/** The target's table without the columns that its route fills. */
-export function withoutExtracted(table: TableDefinition, { extracted }: Route): TableDefinition {
-  const added = new Set(extracted.map(({ column }) => column.toLowerCase()));
-  const isOwn = (column: string | null) => !added.has(column?.toLowerCase() ?? "");
-  const indexes = table.indexes.map((index) => ({ ...index, parts: index.parts.filter(({ column }) => isOwn(column)) }));
-  const foreignKeys = table.foreignKeys.map((key) => ({
-    ...key,
-    columns: key.columns.filter(isOwn),
-    referencedColumns: key.referencedColumns.filter(isOwn),
-  }));
-  return {
-    ...table,
-    columns: table.columns.filter(({ name }) => isOwn(name)),
-    indexes: indexes.filter(({ parts }) => parts.length > 0),
-    foreignKeys,
-  };
 }
 
 /** Where the target's keys need extracted columns, the shards' ids repeat. A cascade by the id alone then hits the rows of all shards. */
