@@ -288,7 +288,7 @@ export class RebuiltDdl {
       statement.kind === "createTableLike" &&
       !(await this.#isInTarget(statement.like.schema ?? event.schema, statement.like.name, signal));
     const hasOtherCharset = statement.kind === "createTable" && (await this.#learnCharset(statement.table, routed, event, signal));
-    const isSpelledOut = lacksPattern || hasOtherCharset || this.#lacksExtracted(statement, event);
+    const isSpelledOut = lacksPattern || hasOtherCharset || this.#needsOtherExtracted(statement, event);
     // CHARACTER SET DEFAULT means the schema's.
     if (statement.kind === "alterTable" && /\b(?:CHARSET|SET)\W+DEFAULT\b/i.test(event.sql))
       await this.#learnCharset(statement.table, routed, event, signal);
@@ -313,11 +313,15 @@ export class RebuiltDdl {
     return { ...nothingDone, changes, executed: 1 };
   }
 
-  /** Whether it creates a table without the columns that its route fills. A pattern with such a route has them in the target. */
-  #lacksExtracted(statement: DdlStatement, event: QueryEvent): boolean {
-    const extracts = ({ schema = event.schema, name }: TableName) => this.#options.router.route(schema, name).extracted.length > 0;
-    if (statement.kind === "createTableLike") return extracts(statement.table) && !extracts(statement.like);
-    return statement.kind === "createTable" && extracts(statement.table);
+  /** Whether the new table needs other extracted columns than it would get. A pattern has its own in the target. */
+  #needsOtherExtracted(statement: DdlStatement, event: QueryEvent): boolean {
+    const extractedOf = ({ schema = event.schema, name }: TableName) =>
+      this.#options.router
+        .route(schema, name)
+        .extracted.map(({ column }) => column)
+        .join();
+    if (statement.kind === "createTableLike") return extractedOf(statement.table) !== extractedOf(statement.like);
+    return statement.kind === "createTable" && extractedOf(statement.table) !== "";
   }
 
   #warnOfCollations(changes: readonly TrackedChange[]): void {

@@ -453,3 +453,9 @@ test("the precheck names another task that writes to the same table from another
   expect(await check([first])).toContain("code=26154");
   expect(await check([])).not.toContain("code=26154");
 });
+
+test("a table that is created like a merged one does not get its extracted column", async () => {
+  const config = await prepare(source, target, withOrigin("CREATE TABLE backup LIKE t; INSERT backup SELECT * FROM t"));
+  await catchUp({ ...config, routes: [{ ...bySource, tablePattern: "t" }] });
+  expect(await target.sql("SELECT * FROM d.backup")).toEqual([{ id: "1" }]);
+});

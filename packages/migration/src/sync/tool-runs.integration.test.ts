@@ -70,6 +70,14 @@ test("event filters see only the ALTER of a tool, and a user's table with such a
   }
   await catchUp(await withFilter(["drop table"], "Ignore", "CREATE TABLE _t_new (id INT); INSERT _t_new VALUES (7)"));
   expect(await target.sql("SELECT * FROM d._t_new")).toEqual([{ id: "7" }]);
+  const exchange = `CREATE TABLE p (id INT PRIMARY KEY) PARTITION BY HASH (id); INSERT p VALUES (1);
+    CREATE TABLE _p_new LIKE t; ALTER TABLE p EXCHANGE PARTITION p0 WITH TABLE _p_new; DROP TABLE _p_new`;
+  await catchUp(await withFilter(["drop database"], "Ignore", exchange));
+  expect(await target.sql("SELECT * FROM d.p")).toEqual([]);
+  await catchUp(
+    await withFilter(["drop database"], "Ignore", "CREATE TABLE _t_new (n INT); CREATE TABLE u LIKE _t_new; DROP TABLE _t_new"),
+  );
+  expect(await target.sql("SHOW COLUMNS FROM d.u")).toMatchObject([{ Field: "n" }]);
 });
 
 test("a run that was given up ends with its database", async () => {

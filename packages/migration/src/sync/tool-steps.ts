@@ -40,7 +40,7 @@ export async function isDroppedForSwap(
   return await lookAhead(options, drop, isSwap, signal);
 }
 
-/** Whether a new table gets the tool's triggers, or is dropped as in a dry run, before it is filled or renamed. */
+/** Whether a new table gets the tool's triggers, or is dropped as in a dry run, before it is filled, renamed, exchanged or imitated. */
 export function isCreatedByTool(options: Options, table: PlaceName, create: QueryEvent, signal: AbortSignal): Promise<boolean> {
   const isTools: Judge = (event) => {
     if (event.kind === "rows") return sameAs(table)({ schema: event.table.schema, name: event.table.table }) ? false : null;
@@ -48,8 +48,9 @@ export function isCreatedByTool(options: Options, table: PlaceName, create: Quer
     const next = outlineOf(options, event);
     if (next === null) return null;
     if (isToolTrigger(next, event.sql, table.name)) return true;
-    if (!concernedNames(next, event.schema).some(sameAs(table))) return null;
-    return next.what === "drop table" ? true : renamesOf(next, event.schema).length > 0 ? false : null;
+    const names = concernedNames(next, event.schema);
+    if (!names.some(sameAs(table))) return next.names.some(({ role, name }) => role === "like" && name === table.name) ? false : null;
+    return next.what === "drop table" ? true : names.length > 1 ? false : null;
   };
   return lookAhead(options, create, isTools, signal);
 }

@@ -46,12 +46,12 @@ export function ddlWay(outline: StatementOutline, facts: WayFacts): DdlWay {
   }
   if (!facts.isSameDialect) return { kind: "rebuilt", why: "the target has another dialect" };
   if (facts.hasFilter) return { kind: "rebuilt", why: "an event filter may exclude part of it" };
-  if (/^(?:alter table|create (?:table|index))/.test(outline.what) && names.some(facts.hasExtracted))
-    return { kind: "rebuilt", why: "the target's table and its keys may need extracted columns" };
   if (exchangesNames(outline, facts.defaultSchema)) return { kind: "rebuilt", why: "only its single steps can be retried safely" };
   const like = outline.names.find(({ role }) => role === "like");
-  if (like !== undefined && !isWanted({ schema: like.schema ?? facts.defaultSchema, name: like.name }))
-    return { kind: "rebuilt", why: "the table after LIKE is not migrated" };
+  const pattern = like === undefined ? [] : [{ schema: like.schema ?? facts.defaultSchema, name: like.name }];
+  if (!pattern.every(isWanted)) return { kind: "rebuilt", why: "the table after LIKE is not migrated" };
+  if (/^(?:alter table|create (?:table|index))/.test(outline.what) && [...names, ...pattern].some(facts.hasExtracted))
+    return { kind: "rebuilt", why: "the target's tables and their keys may have extracted columns" };
   return { kind: "asWritten" };
 }
 
