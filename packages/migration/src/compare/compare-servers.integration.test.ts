@@ -59,7 +59,7 @@ test("the smallest differences are found between families, also in tables that e
   expect(new Set(rowLines.map((line) => /: ([a-z ]+)/.exec(line)?.[1]))).toEqual(new Set(["different"]));
 });
 
-test("text in upper case equals the UUID that MariaDB makes of it, also in a key", async () => {
+test("text in upper case equals the UUID that MariaDB makes of it, unless its collation tells them apart", async () => {
   await using source = await startMysql(world);
   await using target = await startMariadb(world);
   const uuid = (last: string) => `'A0EEBC99-9C0B-4EF8-BB6D-6BB9BD380A1${last}'`;
@@ -73,5 +73,8 @@ test("text in upper case equals the UUID that MariaDB makes of it, also in a key
   const compare = () => Array.fromAsync(compareServers(world, { source: from, target: to, schemas: ["d"] }, new AbortController().signal));
   expect(await compare()).toEqual([{ table: "`d`.`t`", rows: 2, differences: [] }]);
   await target.sql(`UPDATE d.t SET other = ${uuid("E")} WHERE id = ${uuid("2")}`);
+  expect(await compare()).toMatchObject([{ differences: [expect.stringContaining("different: other")] }]);
+  await source.sql(`DELETE FROM d.t WHERE id = ${uuid("2")}; ALTER TABLE d.t MODIFY other CHAR(36) COLLATE utf8mb4_bin`);
+  await target.sql(`DELETE FROM d.t WHERE id = ${uuid("2")}`);
   expect(await compare()).toMatchObject([{ differences: [expect.stringContaining("different: other")] }]);
 });

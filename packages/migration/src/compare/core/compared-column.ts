@@ -49,7 +49,9 @@ export function columnForm(types: readonly ColumnType[], hasJsonTypes = true): C
   const [charset = "utf8mb4"] = types.map(charsetOf);
   if (are("text") && share(charsetOf)) return { ...text(charset), isOrdered: share(({ collation }) => collation) };
   if (!types.every(hasKnownText)) return printed;
-  return types.some(({ name }) => name === "uuid") && !isSameType ? uuidOrText : { ...printed, fromLog: loggedText };
+  // Where letter case counts, replication would not find the row by the UUID's own spelling.
+  const ignoresCase = types.every(({ name, collation }) => name === "uuid" || collation?.endsWith("_ci") === true);
+  return types.some(({ name }) => name === "uuid") && !isSameType && ignoresCase ? uuidOrText : { ...printed, fromLog: loggedText };
 }
 
 const plainNumber = /^-?\d+(?:\.\d+)?(?:e[-+]?\d+)?$/;
