@@ -186,18 +186,31 @@ export function overlapRisks(origin: Source, others: readonly SubtaskConfig[]): 
   });
 }
 
-/** Tables that one of the other tasks has copied to from another source. */
+/** Tables that one of the other tasks fills from another source table. */
 export async function mergeRisks(origin: Source, others: readonly SubtaskConfig[], target: Connection, signal: AbortSignal) {
   const { name, sourceId, to } = origin.subtask;
-  const own = new Set(routedTables(origin).map(({ route }) => quoteTable(route.schema, route.table)));
   const risks: CodedError[] = [];
   for (const other of others) {
-    if (other.name === name || other.sourceId === sourceId || other.to.host !== to.host || other.to.port !== to.port) continue;
-    const sql = `SELECT target_schema, target_table FROM ${metaName(other, "copy_target")} WHERE id = ${quoteText(other.sourceId)}`;
-    const filled = (await rowsOrNone(target, sql, signal)).map(([schema, table]) => quoteTable(schema ?? "", table ?? ""));
-    risks.push(...filled.filter((table) => own.has(table)).map((table) => dmErrors.mergedWithTask([table, other.name])));
+    if (other.name === name || other.to.host !== to.host || other.to.port !== to.port) continue;
+    const filled = await filledTables(other, target, signal);
+    const { filter } = selectionOf(other);
+    const own = routedTables(origin).filter(({ schema, table }) => other.sourceId !== sourceId || !filter.tableAllowed(schema, table));
+    for (const table of new Set(own.map(({ route }) => quoteTable(route.schema, route.table))))
+      if (filled.has(table)) risks.push(dmErrors.mergedWithTask([table, other.name]));
   }
   return risks;
+}
+
+/** The quoted tables that a subtask has copied or replicated to, or that its routes name. */
+async function filledTables(subtask: SubtaskConfig, target: Connection, signal: AbortSignal): Promise<Set<string>> {
+  const select = (suffix: string) =>
+    rowsOrNone(target, `SELECT cp_schema, cp_table FROM ${metaName(subtask, suffix)} WHERE id = ${quoteText(subtask.sourceId)}`, signal);
+  const rows = [...(await select("copy_table")), ...(await select("syncer_checkpoint"))];
+  const tables = rows.map(([schema, table]) => ({ schema: schema ?? "", table: table ?? "" }));
+  return new Set([
+    ...routedTables({ subtask, tables }).map(({ route }) => quoteTable(route.schema, route.table)),
+    ...subtask.routes.map(({ targetSchema, targetTable }) => quoteTable(targetSchema, targetTable)),
+  ]);
 }
 
 const isSamePlace = (one: Route, other: Route) => one.schema === other.schema && one.table === other.table;

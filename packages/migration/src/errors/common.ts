@@ -303,8 +303,8 @@ export const commonErrors = {
   mergedWithTask: check(
     26154,
     (table: string, task: string) =>
-      `task ${task} writes to ${table} too, from another source, so a TRUNCATE, DROP or ALTER in either source can take the rows or values of both`,
-    "Please put both sources into one task with `shard-mode`, or ignore such statements in the `filters` of both tasks.",
+      `task ${task} writes to ${table} too, from another table, so a TRUNCATE, DROP or ALTER of either can take the rows or values of both`,
+    "Please put both tables into one task with `shard-mode`, or ignore such statements in the `filters` of both tasks.",
   ),
   emptyExtract: check(
     26155,

@@ -319,6 +319,9 @@ export class ShardDdl {
     } finally {
       tracker.setTable(before);
     }
+    const removesRows = changes.some(({ effect }) => effect.kind === "together" && effect.reason === "removesRows");
+    if (removesRows && !turn.isSkipped && (await shards.isAloneWithOthersRows(part.table, signal)))
+      await this.#refuseMixing("empty", part.table);
     if (!turn.isSkipped) await warnOfTimes(this.#options, part.table, before, after);
     const refilled = turn.isSkipped ? [] : await columnsWithOtherDefault(this.#options, part.table, before, after, signal);
     const zone = zonedPart(before, after, event.sql) === null ? {} : { zone: await zones.of(event, signal) };

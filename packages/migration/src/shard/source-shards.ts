@@ -147,6 +147,13 @@ export class SourceShards {
     await this.#update(this.targetOf(table), (group) => ({ group: { ...group, isMerged: true } }));
   }
 
+  /** Whether the table is the only shard of a target that has others' rows too, so that no lock waits for their owner. */
+  async isAloneWithOthersRows(table: TableRef, signal: AbortSignal): Promise<boolean> {
+    const { router, target } = this.#options;
+    const { members } = await this.#store.read(this.targetOf(table));
+    return members.length <= 1 && (await hasOtherExtracts(target, router.route(table.schema, table.table), signal));
+  }
+
   /** The tables of gh-ost and pt-online-schema-change are held with the table that they work on. */
   holdKey({ schema, table }: TableRef): string {
     return keyOf(schema, this.#options.online?.classify(table).realTable ?? table);

@@ -419,8 +419,8 @@ test("reorganizing a LIST partition of one shard stops the task, since it can de
 
 const bySource: RouteRule = { ...plain, schemaPattern: "d", extractSource: { regexp: "(.*)", column: "origin" } };
 const withOrigin = (logged: string) => ({
-  prepared: "CREATE TABLE t (id INT, origin VARCHAR(32) NOT NULL DEFAULT '', PRIMARY KEY (id, origin))",
-  copied: "CREATE TABLE t (id INT PRIMARY KEY)",
+  prepared: "CREATE TABLE t (id INT, origin VARCHAR(32) NOT NULL DEFAULT '', PRIMARY KEY (id, origin)) PARTITION BY HASH (id)",
+  copied: "CREATE TABLE t (id INT PRIMARY KEY) PARTITION BY HASH (id)",
   logged: `INSERT t VALUES (1); ${logged}`,
 });
 
@@ -428,6 +428,7 @@ test.each([
   ["", "TRUNCATE t", 36140],
   ["", "DROP DATABASE d", 36061],
   ["pessimistic", "TRUNCATE t", 36140],
+  ["optimistic", "ALTER TABLE t TRUNCATE PARTITION p0", 36140],
 ] as const)("rows with another task's extracted value are kept with shard-mode '%s' at %s", async (shardMode, sql, code) => {
   const config = { ...(await prepare(source, target, withOrigin(sql))), shardMode, routes: [bySource] };
   await target.sql("INSERT d.t VALUES (1, 'other')");
@@ -446,12 +447,15 @@ test("a name from which the route extracts nothing is reported", async () => {
   expect(await doubtsOf({ ...(await prepare(source, target, withOrigin("DO 0"))), routes })).toMatchObject([{ code: 26155 }]);
 });
 
-test("the precheck names another task that writes to the same table from another source", async () => {
+test("the precheck names another task that writes to the same table from another one", async () => {
   const first = await prepare(source, target, withOrigin("DO 0"));
   const second = { ...first, name: "second", sourceId: "other" };
   const check = async (started: readonly SubtaskConfig[]) => JSON.stringify((await checkTask(world, [second], { started })).report);
   expect(await check([first])).toContain("code=26154");
   expect(await check([])).not.toContain("code=26154");
+  expect(await check([{ ...first, sourceId: "other" }])).not.toContain("code=26154");
+  const tenant = { ...first.blockAllowList, doDbs: ["e"] };
+  expect(await check([{ ...first, name: "new", sourceId: "other", blockAllowList: tenant, routes: [merged] }])).toContain("code=26154");
 });
 
 test("a table that is created like a merged one does not get its extracted column", async () => {
