@@ -70,6 +70,13 @@ test("event filters see only the ALTER of a tool, and a user's table with such a
   }
   await catchUp(await withFilter(["drop table"], "Ignore", "CREATE TABLE _t_new (id INT); INSERT _t_new VALUES (7)"));
   expect(await target.sql("SELECT * FROM d._t_new")).toEqual([{ id: "7" }]);
+  const later = await withFilter(["all"], "Ignore", `DROP TABLE t; ${history.copied}; ${history.logged}`);
+  await target.sql("DROP TABLE d.t");
+  await catchUp(later);
+  expect(await target.sql("SHOW TABLES FROM d")).toEqual([]);
+  const second = history.logged.replaceAll("_t_new", "__t_new");
+  await catchUp(await withFilter(["drop database"], "Ignore", second));
+  expect(await target.sql("SELECT * FROM d.t")).toEqual([{ id: "1", z: "2" }]);
   const exchange = `CREATE TABLE p (id INT PRIMARY KEY) PARTITION BY HASH (id); INSERT p VALUES (1);
     CREATE TABLE _p_new LIKE t; ALTER TABLE p EXCHANGE PARTITION p0 WITH TABLE _p_new; DROP TABLE _p_new`;
   await catchUp(await withFilter(["drop database"], "Ignore", exchange));

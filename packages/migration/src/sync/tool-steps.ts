@@ -1,5 +1,5 @@
 /** Reads ahead in the binlog where only its next step shows that a statement is pt-online-schema-change's. */
-import { type BinlogEvent, type QueryEvent, type StatementOutline } from "@skein/mysql";
+import { type BinlogEvent, lowerName, type QueryEvent, type StatementOutline } from "@skein/mysql";
 import { outlineEvent } from "./core/logged-statement.ts";
 import { renamesOf } from "./core/rename-evidence.ts";
 import { concernedNames, type PlaceName } from "./core/written-statement.ts";
@@ -42,13 +42,15 @@ export async function isDroppedForSwap(
 
 /** Whether a new table gets the tool's triggers, or is dropped as in a dry run, before it is filled, renamed, exchanged or imitated. */
 export function isCreatedByTool(options: Options, table: PlaceName, create: QueryEvent, signal: AbortSignal): Promise<boolean> {
+  const realTable = options.online?.classify(table.name).realTable ?? "";
   const isTools: Judge = (event) => {
     if (event.kind === "rows") return sameAs(table)({ schema: event.table.schema, name: event.table.table }) ? false : null;
     if (event.kind !== "query") return null;
     const next = outlineOf(options, event);
     if (next === null) return null;
-    if (isToolTrigger(next, event.sql, table.name)) return true;
     const names = concernedNames(next, event.schema);
+    // A second run's `__t_new` does not name its table, and is followed like any other.
+    if (isToolTrigger(next, event.sql, table.name)) return names.some(({ name }) => lowerName(name) === lowerName(realTable));
     if (!names.some(sameAs(table))) return next.names.some(({ role, name }) => role === "like" && name === table.name) ? false : null;
     return next.what === "drop table" ? true : names.length > 1 ? false : null;
   };

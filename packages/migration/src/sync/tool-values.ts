@@ -42,6 +42,8 @@ export async function checkToolValues(options: ToolValuesOptions, swap: ToolSwap
 
   const present = await tables.presentTargetDefinition(to.schema, to.table, signal);
   if (present === null) {
+    // A filter has kept the table out of the target, and judges the tool's ALTER like any other.
+    if (eventFilter.decide({ schema: table.schema, table: table.name, eventType: "create table" }) === "ignore") return;
     const problem = `the rows of the tool's table ${shadow.name} are not replicated, and the target has no ${table.name} to alter in its place`;
     const advice = "give that name to the table that the tool copied, or to a copy of it, in the target; then resume";
     throw dmErrors.ddlJob([excerpt(event.sql)], new Error(`${problem}; ${advice}`));
