@@ -116,6 +116,9 @@ export async function runAsWritten(
     signal,
   );
   tables.forget();
+  // A server drops none of several tables if a route has given two of them one name.
+  if (outcome === "wasThere" && outline.what === "drop table" && names.length > 1)
+    return await rebuilt.run(logged.statements(), event, signal);
   if (outcome === "wasThere" && !outline.what.startsWith("drop ")) {
     // The table is shared with other sources or was created in advance, so apply the missing parts one by one.
     log.info("the target already has part of the change", { sql });
