@@ -8,12 +8,16 @@ import { tableName } from "./core/group.ts";
 
 const unknownColumn = 1054;
 
-/** Whether the route's target has rows that it has not filled. `target` is in "bytes" mode. */
-export async function hasOtherExtracts(target: Pick<Connection, "query">, route: Route, signal: AbortSignal): Promise<boolean> {
-  const own = route.extracted.map(({ column, value }) => `${bytesOf(quoteIdentifier(column))} <=> ${textLiteral(value)}`);
-  if (own.length === 0) return false;
+/** Whether the common target of these routes has rows that none of them has filled. `target` is in "bytes" mode. */
+export async function hasOtherExtracts(target: Pick<Connection, "query">, routes: readonly Route[], signal: AbortSignal): Promise<boolean> {
+  const extracting = routes.filter(({ extracted }) => extracted.length > 0);
+  const [first] = extracting;
+  if (first === undefined) return false;
+  const own = extracting.map(({ extracted }) =>
+    extracted.map(({ column, value }) => `${bytesOf(quoteIdentifier(column))} <=> ${textLiteral(value)}`).join(" AND "),
+  );
   try {
-    return await hasRows(target, `${bytesOf(tableName(route))} WHERE NOT (${own.join(" AND ")})`, signal);
+    return await hasRows(target, `${bytesOf(tableName(first))} WHERE NOT (${[...new Set(own)].join(" OR ")})`, signal);
   } catch (error) {
     if (refusalIn(error)?.errno === unknownColumn) return false;
     throw error;

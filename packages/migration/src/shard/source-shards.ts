@@ -143,7 +143,7 @@ export class SourceShards {
   async noteOthersRows(table: TableRef, signal: AbortSignal): Promise<void> {
     const { router, target } = this.#options;
     const route = router.route(table.schema, table.table);
-    if (route.extracted.length === 0 || (await this.isMerged(table)) || !(await hasOtherExtracts(target, route, signal))) return;
+    if (route.extracted.length === 0 || (await this.isMerged(table)) || !(await hasOtherExtracts(target, [route], signal))) return;
     await this.#update(this.targetOf(table), (group) => ({ group: { ...group, isMerged: true } }));
   }
 
@@ -151,7 +151,7 @@ export class SourceShards {
   async isAloneWithOthersRows(table: TableRef, signal: AbortSignal): Promise<boolean> {
     const { router, target } = this.#options;
     const { members } = await this.#store.read(this.targetOf(table));
-    return members.length <= 1 && (await hasOtherExtracts(target, router.route(table.schema, table.table), signal));
+    return members.length <= 1 && (await hasOtherExtracts(target, [router.route(table.schema, table.table)], signal));
   }
 
   /** The tables of gh-ost and pt-online-schema-change are held with the table that they work on. */

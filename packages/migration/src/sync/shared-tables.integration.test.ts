@@ -463,3 +463,22 @@ test("a table that is created like a merged one does not get its extracted colum
   await catchUp({ ...config, routes: [{ ...bySource, tablePattern: "t" }] });
   expect(await target.sql("SELECT * FROM d.backup")).toEqual([{ id: "1" }]);
 });
+
+test("DROP DATABASE keeps another task's rows in a table that has another name in the source", async () => {
+  const logged = "CREATE TABLE t_1 (id INT PRIMARY KEY); INSERT t_1 VALUES (2); DROP DATABASE d";
+  const config = await prepare(source, target, { ...withOrigin(""), copied: "DO 0", logged });
+  await target.sql("INSERT d.t VALUES (1, 'other')");
+  const routes = [{ ...bySource, tablePattern: "t_*", targetTable: "t" }];
+  await expect(catchUp({ ...config, routes })).rejects.toThrow("others' rows");
+});
+
+test.each(["DROP DATABASE d", "DROP TABLE t_1, t_2"])(
+  "%s takes a table whose extracted values are all those of its shards",
+  async (drop) => {
+    const shards = [1, 2].map((shard) => `CREATE TABLE t_${shard} (id INT PRIMARY KEY); INSERT t_${shard} VALUES (1);`).join("");
+    const config = await prepare(source, target, { ...withOrigin(""), copied: "DO 0", logged: shards + drop });
+    const extractTable = { regexp: "t_(.*)", column: "origin" };
+    await catchUp({ ...config, routes: [{ ...plain, schemaPattern: "d", tablePattern: "t_*", targetTable: "t", extractTable }] });
+    expect(await target.sql("SELECT 1 FROM information_schema.TABLES WHERE TABLE_SCHEMA = 'd'")).toEqual([]);
+  },
+);

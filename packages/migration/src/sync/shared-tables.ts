@@ -175,8 +175,8 @@ async function firstMerged(options: DdlHandlerOptions, names: readonly PlaceName
     isOwnSource && names.some((each) => each.schema === schema && each.name === table);
   const others = (await taskTables(signal)).filter((each) => !isNamed(each) && (online?.classify(each.table).kind ?? "real") === "real");
   for (const { schema, name } of followed) {
-    const own = router.route(schema, name);
-    const target = tableName(own);
+    const target = tableName(router.route(schema, name));
+    const own = names.map((each) => router.route(each.schema, each.name)).filter((route) => tableName(route) === target);
     if (!others.some(({ route }) => tableName(route) === target) && !(await hasOtherExtracts(options.target, own, signal))) continue;
     await beforeExecute();
     return { shard: quoteTable(schema, name), target };
@@ -214,6 +214,9 @@ export async function refuseSharedSchema(
   const advice = `remove the data of ${schema} there by hand or leave it, and use \`binlog skip\`. Do not drop a table that other shards share`;
   await beforeExecute();
   const present = await listTables(target, signal);
+  // An incremental task has not seen the tables without changes, which may go by the target's names.
+  const own = [...present.map(({ table }) => table), ...tables.seenIn(schema).names].map((table) => router.route(schema, table));
+  const routes = Map.groupBy(own, tableName);
   for (const there of present) {
     const name = tableName(there);
     let problem: string | null = null;
@@ -221,7 +224,7 @@ export async function refuseSharedSchema(
     else if (dropped === target.metaSchema) problem = `it would drop ${dropped}, which holds the checkpoints`;
     else if (sharer !== undefined) problem = `it would drop ${dropped}, where ${shardName(sharer)} goes too`;
     else if (!tables.isWanted(schema, there.table)) problem = `it would also drop ${name}, which the task does not migrate`;
-    else if (await hasOtherExtracts(target, router.route(schema, there.table), signal)) problem = `it would drop others' rows with ${name}`;
+    else if (await hasOtherExtracts(target, routes.get(name) ?? [], signal)) problem = `it would drop others' rows with ${name}`;
     if (problem === null) continue;
     throw dmErrors.ddlJob([excerpt(event.sql)], new Error(`in the target, ${problem}; ${advice}`));
   }

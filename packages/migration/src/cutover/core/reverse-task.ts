@@ -96,12 +96,12 @@ function exactly(name: string): string {
 
 /** MySQL's nearest collation does not ignore trailing spaces, so by itself it would return to MariaDB as another one. */
 export function formerCollations(pairs: readonly (readonly [old: TableDefinition, now: TableDefinition])[]): string[] | undefined {
-  const replaced = pairs.flatMap(([old, now]) =>
-    old.columns.flatMap(({ name, type: { collation } }) => {
-      const present = findColumn(now.columns, name)?.type.collation;
-      return collation?.includes("_uca1400_") === true && present?.includes("_0900_") === true ? collation : [];
-    }),
-  );
+  const replaced = pairs
+    .flatMap(([old, now]) => [
+      [old.collation, now.collation],
+      ...old.columns.map(({ name, type }) => [type.collation, findColumn(now.columns, name)?.type.collation]),
+    ])
+    .flatMap(([was, is]) => (was?.includes("_uca1400_") === true && is?.includes("_0900_") === true ? was : []));
   const ranked = [...Map.groupBy(replaced, (name) => name)].sort(([, a], [, b]) => b.length - a.length);
   return ranked.length === 0 ? undefined : ranked.map(([name]) => name);
 }
