@@ -74,6 +74,17 @@ test("event filters see only the ALTER of a tool, and a user's table with such a
   await target.sql("DROP TABLE d.t");
   await catchUp(later);
   expect(await target.sql("SHOW TABLES FROM d")).toEqual([]);
+  const again = "CREATE TABLE _t_new (n INT); INSERT _t_new VALUES (1); CREATE OR REPLACE TABLE _t_new (n INT); DROP TABLE _t_new";
+  await catchUp(await withFilter(["drop database"], "Ignore", again));
+  expect(await target.sql("SHOW TABLES FROM d")).toHaveLength(1);
+  await catchUp(
+    await withFilter(
+      ["incompatible ddl changes"],
+      "Error",
+      `${history.logged}; ${history.logged.replace("(id INT PRIMARY KEY)", "LIKE t").replace("z INT DEFAULT 2", "y INT")}`,
+    ),
+  );
+  expect(await target.sql("SELECT * FROM d.t")).toEqual([{ id: "1", z: "2", y: null }]);
   const second = history.logged.replaceAll("_t_new", "__t_new");
   await catchUp(await withFilter(["drop database"], "Ignore", second));
   expect(await target.sql("SELECT * FROM d.t")).toEqual([{ id: "1", z: "2" }]);

@@ -124,8 +124,8 @@ export class ToolRuns {
   }
 
   async #isShadowAtOnce(table: PlaceName): Promise<boolean> {
-    const { hasFilters, isInTarget, isCreatedByTool } = this.#options;
-    return (hasFilters(table) || (await isInTarget(table))) && (await isCreatedByTool(table));
+    const { isKnown, hasFilters, isInTarget, isCreatedByTool } = this.#options;
+    return !isKnown(table) && (hasFilters(table) || (await isInTarget(table))) && (await isCreatedByTool(table));
   }
 
   /** gh-ost begins by dropping what an earlier run may have left. The drop forgets the record again. */
