@@ -152,3 +152,18 @@ test.each([
   const rows = () => target.sql("SELECT shard FROM d.t UNION ALL SELECT shard FROM d.c");
   await expect.poll(rows, { timeout: 30_000 }).toEqual([{ shard: "2" }, { shard: "2" }]);
 });
+
+test("in optimistic mode, a shard's rows get the zero of a NOT NULL column that only another has added", async () => {
+  const apply = await startMerging("id INT NOT NULL, v INT, shard VARCHAR(9), PRIMARY KEY (id, shard)", false, "optimistic");
+  await apply("ALTER TABLE t_1 ADD c INT NOT NULL; INSERT t_2 VALUES (1000, 1)");
+  expect(await target.sql("SELECT c FROM d.t WHERE id = 1000")).toEqual([{ c: "0" }]);
+});
+
+test("an extracted value that is too long for its column stops the task", async () => {
+  const history = {
+    prepared: "CREATE TABLE t (id INT PRIMARY KEY, shard VARCHAR(2))",
+    copied: "DO 0",
+    logged: "CREATE TABLE t_123 (id INT PRIMARY KEY); INSERT t_123 VALUES (1)",
+  };
+  await expect(doubtsOf({ ...(await prepare(source, target, history)), routes: [route] })).rejects.toThrow("too long");
+});

@@ -220,6 +220,7 @@ export function planTable(
   const keepsOrder = role !== "none" || (counterIndex >= 0 && (hasPeriodKey || ((keepsRowStart || hasWords) && uniques.length > 1)));
   const mayBeDeletedTwice = [...source.foreignKeys, ...target.foreignKeys].some(({ onDelete }) => onDelete?.toUpperCase() === "CASCADE");
   const isWhole = isRewritable(target, position);
+  const judged = hasOthersColumns ? targetOf.filter((column) => column !== undefined) : target.columns;
   return {
     sourceSchema: source.schema,
     sourceTable: source.name,
@@ -265,7 +266,7 @@ export function planTable(
     hasStricterKey: hasStricterKey(source, target, dialect),
     isStrict: !takesSameValues(
       source,
-      hasOthersColumns ? { ...target, columns: targetOf.filter((column) => column !== undefined) } : target,
+      { ...target, columns: judged.filter((column) => !extracted.some((each) => holdsExtracted(column, each))) },
       new Set(extracted.map(({ column }) => column.toLowerCase())),
     ),
     keepsRowStart,
@@ -287,6 +288,12 @@ export function planTable(
       return [{ columns: knownParts(unique.parts), fold: foldOf(known) }];
     }),
   };
+}
+
+/** Strict mode need not guard such a column. */
+function holdsExtracted({ name, type }: ColumnDefinition, { column, value }: ExtractedValue): boolean {
+  const isText = /^(?:var)?char$/.test(type.name) && /^[!-~]*$/.test(value);
+  return name.toLowerCase() === column.toLowerCase() && isText && value.length <= (type.length ?? 0);
 }
 
 function knownParts(parts: readonly (number | undefined)[]): readonly number[] | null {
