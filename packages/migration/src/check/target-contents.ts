@@ -189,12 +189,13 @@ export function overlapRisks(origin: Source, others: readonly SubtaskConfig[]): 
 /** Tables that one of the other tasks fills from another source table. */
 export async function mergeRisks(origin: Source, others: readonly SubtaskConfig[], target: Connection, signal: AbortSignal) {
   const { name, sourceId, to } = origin.subtask;
+  const routed = routedTables(origin);
   const risks: CodedError[] = [];
   for (const other of others) {
     if (other.name === name || other.to.host !== to.host || other.to.port !== to.port) continue;
     const filled = await filledTables(other, target, signal);
     const { filter } = selectionOf(other);
-    const own = routedTables(origin).filter(({ schema, table }) => other.sourceId !== sourceId || !filter.tableAllowed(schema, table));
+    const own = routed.filter(({ schema, table }) => other.sourceId !== sourceId || !filter.tableAllowed(schema, table));
     for (const table of new Set(own.map(({ route }) => quoteTable(route.schema, route.table))))
       if (filled.has(table)) risks.push(dmErrors.mergedWithTask([table, other.name]));
   }
