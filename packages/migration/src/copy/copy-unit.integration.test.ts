@@ -277,7 +277,9 @@ describe.each([
         SET timestamp = 1e9; CREATE TABLE d.b LIKE d.a; SET timestamp = DEFAULT; INSERT d.b SELECT * FROM d.a; CREATE TABLE d.keyless (n INT);
         CREATE USER IF NOT EXISTS reader IDENTIFIED BY '${source.password}'; GRANT SELECT, PROCESS, REPLICATION CLIENT ON *.* TO reader`);
       const pace = async (): Promise<void> => {
-        await source.sql("BEGIN; UPDATE d.a SET n = n - 1 WHERE id = 0; UPDATE d.b SET n = n + 1 WHERE id = 2999; COMMIT");
+        // The isolation level tells the transfers, which may overlap, from the copy's snapshot.
+        await source.sql(`SET TRANSACTION ISOLATION LEVEL READ COMMITTED;
+          BEGIN; UPDATE d.a SET n = n - 1 WHERE id = 0; UPDATE d.b SET n = n + 1 WHERE id = 2999; COMMIT`);
         const status = unit.status();
         if (status.kind === "Load") await meanwhile(status.load.finishedRows);
       };
@@ -363,8 +365,8 @@ describe.each([
       const seen: number[] = [];
       let killing: Promise<void> | undefined;
       const kill = async () => {
-        for (const { id } of await source.sql("SELECT trx_mysql_thread_id id FROM information_schema.innodb_trx"))
-          await source.sql(`KILL ${String(id)}`).catch(() => {});
+        const snapshots = "SELECT trx_mysql_thread_id id FROM information_schema.innodb_trx WHERE trx_isolation_level = 'REPEATABLE READ'";
+        for (const { id } of await source.sql(snapshots)) await source.sql(`KILL ${String(id)}`).catch(() => {});
       };
       const status = await copyAmongTransfers(source.user, async (rows) => {
         seen.push(rows);
