@@ -53,7 +53,7 @@ test("a store and a placement driver of the first format open whole, and know th
         return await age();
       };
       const first = await ageAfterRestart();
-      expect(await ageAfterRestart()).toBe(first + 1);
+      expect(await ageAfterRestart()).toBe(first + 2);
     } finally {
       pd.close();
     }

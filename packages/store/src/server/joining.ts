@@ -166,8 +166,8 @@ export interface Registered {
   readonly heartbeatMs: number;
   /** The age recorded in the folder, which is at least the last reported one. */
   readonly folderAge: () => number;
-  /** Raises the age and reports it. */
-  readonly growOlder: () => Promise<void>;
+  /** Raises the age above the one last reported, and reports it. */
+  readonly growOlder: (reported: number) => Promise<void>;
 }
 
 /**
@@ -192,7 +192,7 @@ export async function keepClaim(
       const isElsewhere = there.address !== address;
       if (isNewer || (isElsewhere && !isOlder)) return end(raftstoreErrors.foreignStore([storeId, there.address]));
       // This outdates every copy of the folder, and corrects an old address.
-      if (age > 0) await growOlder();
+      if (age > 0) await growOlder(age);
     } catch {
       signal.throwIfAborted(); // otherwise retry
     }

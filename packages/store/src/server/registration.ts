@@ -76,7 +76,7 @@ export function createRegistration(world: World, options: RegistrationOptions): 
       claimed = await claimStore(world, pd, claim, { patient, signal: options.signal });
     },
     async register(storeId) {
-      await age.raise(await claimed?.());
+      await age.overtake((await claimed?.()) ?? 0);
       await patient(() => pd.putStore(metaOf(storeId))).catch(explainTombstone(storeId));
     },
     keep(store, end, signal) {
@@ -86,8 +86,8 @@ export function createRegistration(world: World, options: RegistrationOptions): 
         startTimestampS: startTimeS,
         heartbeatMs,
         folderAge: () => age.now,
-        growOlder: async () => {
-          if (store.hasRoom) await age.raise();
+        growOlder: async (reported: number) => {
+          if (store.hasRoom) await age.grow(reported);
           await pd.putStore(metaOf(store.storeId));
         },
       };

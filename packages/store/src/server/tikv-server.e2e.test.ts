@@ -55,6 +55,12 @@ async function says(it: Running, text: string): Promise<void> {
   await Promise.race([found, ended]);
 }
 
+/** Waits for the process to exit with this error; if it keeps running, the failure shows its output. */
+async function isRefused(it: Running, code: number): Promise<void> {
+  const state = () => ({ exitCode: it.child.exitCode, output: it.output() });
+  await expect.poll(state, { timeout: 30_000 }).toEqual({ exitCode: 1, output: expect.stringContaining(`code=${code}`) });
+}
+
 async function startPd(name: string, args: readonly string[] = [], scheme = "http"): Promise<{ pd: Running; endpoint: string }> {
   const [client, peer] = (await freePorts(world, 2)) as [number, number];
   const endpoint = `127.0.0.1:${client}`;
@@ -140,16 +146,16 @@ describe("a store's process", { timeout: 60_000 }, () => {
     await says(store, "the store serves");
 
     const twice = run("tikv-server", storeArgs(first.endpoint, "store-b", [ports[2], ports[3]]));
-    expect([await twice.ended, twice.output()]).toEqual([1, expect.stringContaining("code=72302")]);
+    await isRefused(twice, 72302);
     const samePort = run("tikv-server", storeArgs(first.endpoint, "store-c", [ports[0], ports[3]]));
     expect([await samePort.ended, samePort.output()]).toEqual([1, expect.stringContaining("cannot listen")]);
     store.child.kill("SIGTERM");
     expect(await store.ended).toBe(0);
 
     const elsewhere = run("tikv-server", storeArgs(second.endpoint, "store-b", [ports[2], ports[3]]));
-    expect([await elsewhere.ended, elsewhere.output()]).toEqual([1, expect.stringContaining("code=72103")]);
+    await isRefused(elsewhere, 72103);
     const file = run("tikv-server", ["--config", join(folder, "none.toml")]);
-    expect([await file.ended, file.output()]).toEqual([1, expect.stringContaining("code=72301")]);
+    await isRefused(file, 72301);
     const marker = await readFile(join(folder, "store-b", "STORE"), "utf8");
     expect(marker).toBe('{"format":1,"enableTtl":false}\n');
     for (const { pd } of [first, second]) pd.child.kill("SIGTERM");
@@ -215,20 +221,20 @@ describe("a store's process and its placement driver", { timeout: 60_000 }, () =
     store = run("tikv-server", withConfig("store-one", [ports[0], ports[1]]));
     await says(store, "the store serves");
     const copy = run("tikv-server", withConfig("store-two", [ports[2], ports[3]]));
-    expect([await copy.ended, copy.output()]).toEqual([1, expect.stringContaining("code=72104")]);
+    await isRefused(copy, 72104);
     const inItsName = run("tikv-server", [...withConfig("store-two", [ports[2], ports[3]]), `--advertise-addr=127.0.0.1:${ports[0]}`]);
-    expect([await inItsName.ended, inItsName.output()]).toEqual([1, expect.stringContaining("code=72104")]);
+    await isRefused(inItsName, 72104);
     // A silent store may have moved, but not to an older folder.
     store.child.kill("SIGSTOP");
     const older = run("tikv-server", withConfig("store-two", [ports[2], ports[3]]));
-    expect([await older.ended, older.output()]).toEqual([1, expect.stringContaining("code=72110")]);
+    await isRefused(older, 72110);
     // This time it is intentional. The paused process resumes, and no longer owns the store id.
     const moved = run("tikv-server", withConfig("store-two", [ports[2], ports[3]], "older.toml"));
     await says(moved, "the store serves");
     store.child.kill("SIGCONT");
-    expect([await store.ended, store.output()]).toEqual([1, expect.stringContaining("code=72104")]);
+    await isRefused(store, 72104);
     const back = run("tikv-server", withConfig("store-one", [ports[0], ports[1]]));
-    expect([await back.ended, back.output()]).toEqual([1, expect.stringContaining("code=72104")]);
+    await isRefused(back, 72104);
     for (const each of [moved, { child: pd.child }]) each.child.kill("SIGTERM");
     await Promise.all([moved.ended, pd.ended]);
   });

@@ -41,6 +41,10 @@ describe("put", () => {
       labels: [{ key: "zone", value: "east" }],
     });
   });
+  test("a late report of a process that was replaced is ignored", () => {
+    const successor = meta(1, { address: "new", folderAge: 6, startTimestampS: 200 });
+    expect(putStore([successor], meta(1, { address: "old", folderAge: 5 }), rules)).toEqual(successor);
+  });
   test("versions, tombstones, labels", () => {
     expect(() => putStore([], meta(1, { version: "6.0.0" }), rules)).toThrow("version should compatible with version  7.5.6, got 6.0.0");
     expect(() => putStore([meta(1, { state: "tombstone" })], meta(1), rules)).toThrow("store is tombstone");

@@ -91,6 +91,8 @@ export function putStore(others: readonly StoreMeta[], store: StoreMeta, rules: 
       throw pdErrors.duplicatedStoreAddress([storeText(store), storeText(other)]);
   const before = others.find(({ id }) => id === store.id);
   if (before?.state === "tombstone") throw pdErrors.storeTombstone([]);
+  // A report from a process that has been replaced since must not give it the id back. It exits when it next reads the record.
+  if (before !== undefined && store.folderAge && store.folderAge < (before.folderAge ?? 0)) return before;
   // A running store only reports its folder's age: labels that an operator has set since stay.
   if (before !== undefined && before.startTimestampS === store.startTimestampS && before.address === store.address && before.folderAge)
     return { ...before, folderAge: store.folderAge ?? 0 };

@@ -22,9 +22,17 @@ export class FolderAge {
     return this.#now;
   }
 
-  /** Raises the age above both its current value and `known`. Durable when it resolves. */
-  async raise(known = 0): Promise<void> {
-    const next = Math.max(this.#now, known) + 1;
+  /** For a running store: one above the reported age, so that it is never further ahead. Durable when it resolves. */
+  async grow(reported: number): Promise<void> {
+    if (this.#now <= reported) await this.#set(reported + 1);
+  }
+
+  /** For a store that starts: above any age that a frozen predecessor may still report. Durable when it resolves. */
+  async overtake(reported: number): Promise<void> {
+    await this.#set(Math.max(this.#now + 1, reported + 2));
+  }
+
+  async #set(next: number): Promise<void> {
     await this.#engine.write([{ kind: "put", family: "local", key: folderAgeKey, value: new Encoder(8).varint(next).take() }], {
       sync: true,
     });
