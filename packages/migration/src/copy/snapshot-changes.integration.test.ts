@@ -62,6 +62,22 @@ describe.each([
   test("a new column or default does not restart the copy", async () => {
     expect(await migrate("all", "ALTER TABLE z ADD n INT AS (v + 1); ALTER TABLE y ALTER v SET DEFAULT 1")).toBe(3);
   });
+
+  // MariaDB's FLUSH TABLES does not wait.
+  if (release === "mysql-8")
+    test("a copy of locked tables ends although FLUSH TABLES waits for its lock", async () => {
+      const copied = "CREATE TABLE t (v INT) ENGINE MyISAM; INSERT t VALUES (1)";
+      let flush: Promise<unknown> | undefined;
+      const isWaiting = async () => (await source.sql("SHOW PROCESSLIST")).some((row) => row["State"] === "Waiting for table flush");
+      const at = async (point: string) => {
+        if (point !== "copy:snapshot" || flush !== undefined) return;
+        flush = source.sql("FLUSH LOCAL TABLES");
+        await expect.poll(isWaiting, { timeout: 30_000 }).toBe(true);
+      };
+      await prepare(source, target, { copied, logged: "DO 0" }, nodeWorld({ faults: { at } }));
+      await flush;
+      expect(await expectEqual(source, target, "d")).toBe(1);
+    });
 });
 
 test("an ALTER that waits between two threads of a snapshot does not block them for good", async () => {

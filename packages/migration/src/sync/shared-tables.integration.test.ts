@@ -482,3 +482,15 @@ test.each(["DROP DATABASE d", "DROP TABLE t_1, t_2"])(
     expect(await target.sql("SELECT 1 FROM information_schema.TABLES WHERE TABLE_SCHEMA = 'd'")).toEqual([]);
   },
 );
+
+test("under shard-mode, a database that the only source creates again with another charset is reported", async () => {
+  const logged = "DROP DATABASE d; CREATE DATABASE d CHARSET ascii";
+  const config = { ...(await prepare(source, target, { copied: "DO 0", logged })), shardMode: "optimistic" as const };
+  const running = start(config, "w1", world, null, async () => [config]);
+  try {
+    await synced(running, config);
+    expect(await comparedWarnings(running)).toMatchObject([{ code: 26121, detail: expect.stringContaining("ascii") }]);
+  } finally {
+    await running.kill();
+  }
+});

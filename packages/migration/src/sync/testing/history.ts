@@ -22,6 +22,11 @@ export interface History {
   readonly stopsWith?: number;
 }
 
+export async function copyWith(config: SubtaskConfig, inWorld = world): Promise<void> {
+  await using copy = createCopyUnit(inWorld, config, { worker: "w1" });
+  await copy.run(never);
+}
+
 /** Copies, runs the logged statements, and returns the incremental task that has them ahead of it. */
 export async function prepare(
   source: DatabaseServer,
@@ -32,8 +37,7 @@ export async function prepare(
   const clean = ["d", "dm_meta", "skein_mark"].map((schema) => `DROP DATABASE IF EXISTS ${schema};`).join("");
   await source.sql(`${clean} CREATE DATABASE d; USE d; ${copied}`);
   await target.sql(prepared === undefined ? clean : `${clean} CREATE DATABASE d; USE d; ${prepared}`);
-  await using copy = createCopyUnit(inWorld, testSubtask(source, target, { mode: "full" }), { worker: "w1" });
-  await copy.run(never);
+  await copyWith(testSubtask(source, target, { mode: "full" }), inWorld);
   await using connection = await openConnection(world, endpointOf(testSubtask(source, target).from), { mode: "text" });
   const { file, offset } = await currentPosition(connection);
   await source.sql(`USE d; ${logged}`);
