@@ -3,7 +3,8 @@ import { type CodedError, isCodedError } from "@skein/base";
 import { type Connection, parseCreateTable, quoteTable, type TableDefinition } from "@skein/mysql";
 import { exactFloatDefaults } from "../copy/float-defaults.ts";
 import { dmErrors } from "../errors.ts";
-import { type Router, withoutExtracted, withRoutedKeys } from "../filter/core/router.ts";
+import { withoutExtracted } from "../extracted/core/columns.ts";
+import { type Router, withRoutedKeys } from "../filter/core/router.ts";
 import type { PlaceName } from "../sync/core/written-statement.ts";
 import type { NameFolding } from "../sync/server-defaults.ts";
 import {

@@ -18,9 +18,9 @@ import {
 } from "@skein/mysql";
 import { hasRowKey } from "../check/core/structure.ts";
 import { dmErrors } from "../errors.ts";
+import { withExtractedColumns } from "../extracted/core/columns.ts";
 import { type Route, type Router, withRoutedKeys } from "../filter/core/router.ts";
 import { hasIndex, nameOf } from "../shard/core/structure.ts";
-import { withExtractedColumns } from "../sync/core/extracted-keys.ts";
 import { outdatesPlans } from "../sync/core/outdates-plans.ts";
 import { commentVersion } from "../sync/server-defaults.ts";
 import { bytesOf, textOf } from "../target/core/meta-tables.ts";
@@ -171,8 +171,7 @@ export async function prepareTargetTable(
   }
   // Servers print an emoji in an ENUM or SET as "?", so equal definitions do not prove that the target has the member.
   const mayLackMembers = definition.columns.some(({ type }) => type.members?.some((member) => member.includes("?")));
-  const isLenient =
-    !mayLackMembers && takesSameValues(definition, found.definition, new Set(constants.map((column) => column.toLowerCase())));
+  const isLenient = !mayLackMembers && takesSameValues(definition, found.definition, route.extracted);
   // INSERT makes the server report rows that collide on its key.
   const isStricter = hasStricterKey(definition, found.definition, dialectOf(target));
   const onlyInserts = takesOnlyInserts(found.definition) || isStricter;

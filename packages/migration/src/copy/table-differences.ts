@@ -4,7 +4,8 @@ import { isRowStart, quoteTable, type ServerFlavor, type TableDefinition } from 
 import { memberRisks } from "../check/core/value-risks.ts";
 import { definitionRisks } from "../check/table-risks.ts";
 import { dmErrors } from "../errors.ts";
-import { type Route, withoutExtracted } from "../filter/core/router.ts";
+import { withoutExtracted } from "../extracted/core/columns.ts";
+import { type Route } from "../filter/core/router.ts";
 import { definitionDifferences } from "../target/core/definition-differences.ts";
 import type { Target } from "../target/target.ts";
 import { dialectOf, readTargetTable } from "./structures.ts";

@@ -3,6 +3,7 @@ import type { World } from "@skein/base";
 import { formatPosition, type Position, type ReferencesSpec, type TableDefinition } from "@skein/mysql";
 import type { SubtaskConfig } from "../config/subtask-config.ts";
 import { dmErrors } from "../errors.ts";
+import { hasOtherExtracts } from "../extracted/others-rows.ts";
 import type { OnlineDdl } from "../filter/core/online-ddl.ts";
 import type { Router } from "../filter/core/router.ts";
 import type { EventPlace, LogOrder } from "../sync/core/log-order.ts";
@@ -24,7 +25,6 @@ import { structureOf } from "./core/structure.ts";
 import { noWaits, stillWaiting, type Waits, waitsOf } from "./core/waits.ts";
 import { createShardTables, GroupStore } from "./group-store.ts";
 import { KeyCollisions, protectsShards, type TaskSubtasks } from "./key-collisions.ts";
-import { hasOtherExtracts } from "./others-extracts.ts";
 
 export interface SourceShardsOptions {
   readonly world: World;
@@ -147,9 +147,10 @@ export class SourceShards {
     await this.#update(this.targetOf(table), (group) => ({ group: { ...group, isMerged: true } }));
   }
 
-  /** Whether the table is the only shard of a target that has others' rows too, so that no lock waits for their owner. */
+  /** After `noteOthersRows`: whether the table is the only shard of a target with others' rows, whose owner no lock waits for. */
   async isAloneWithOthersRows(table: TableRef, signal: AbortSignal): Promise<boolean> {
     const { router, target } = this.#options;
+    if (!(await this.isMerged(table))) return false;
     const { members } = await this.#store.read(this.targetOf(table));
     return members.length <= 1 && (await hasOtherExtracts(target, [router.route(table.schema, table.table)], signal));
   }

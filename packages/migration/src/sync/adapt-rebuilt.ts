@@ -1,13 +1,13 @@
 /** Rewrites a routed statement so that it does in the target what it did in the source. */
 import type { AlterTable, DdlDialect, DdlStatement, TableDefinition } from "@skein/mysql";
+import { withExtractedKeys } from "../extracted/core/keys.ts";
+import { alterWithReferences } from "../extracted/core/references.ts";
+import { readExtractedReferences } from "../extracted/parents.ts";
 import { alterForMariadb, withFreeKeyNames } from "./core/alter-for-mariadb.ts";
 import { alterForMysql, alterForTidb } from "./core/alter-for-mysql.ts";
 import { type AlteredTable, asAlter, explicitAlter } from "./core/explicit-alter.ts";
-import { withExtractedKeys } from "./core/extracted-keys.ts";
-import { alterWithReferences } from "./core/extracted-references.ts";
 import { withQuotedMembers } from "./core/unportable-defaults.ts";
 import type { DdlHandlerOptions } from "./ddl-options.ts";
-import { readExtractedReferences } from "./merged-parents.ts";
 import { commentVersion } from "./server-defaults.ts";
 
 type Options = DdlHandlerOptions & { readonly dialect: DdlDialect };

@@ -6,7 +6,7 @@
 import { quoteIdentifier, quoteTable, type TableDefinition } from "@skein/mysql";
 import { dmErrors } from "../errors.ts";
 import { bytesOf } from "../target/core/meta-tables.ts";
-import { isMissingTable, refusalIn } from "../target/target-errors.ts";
+import { isMissingColumn, isMissingTable } from "../target/target-errors.ts";
 import type { DdlHandlerOptions } from "./ddl-options.ts";
 import { lacksOrder } from "./row-numbers.ts";
 
@@ -46,7 +46,7 @@ async function digests(answer: Promise<{ readonly rows: readonly (readonly unkno
   try {
     return new Set((await answer).rows.map(([digest]) => digest));
   } catch (error) {
-    if (isMissingTable(error) || refusalIn(error)?.errno === 1054) return new Set();
+    if (isMissingTable(error) || isMissingColumn(error)) return new Set();
     throw error;
   }
 }

@@ -10,7 +10,8 @@ import {
   type TableDefinition,
   type TableMap,
 } from "@skein/mysql";
-import { type Router, withoutExtracted, withSourceKeys } from "../filter/core/router.ts";
+import { withoutExtracted } from "../extracted/core/columns.ts";
+import { type Router, withSourceKeys } from "../filter/core/router.ts";
 import type { Member, TableRef } from "../shard/core/group.ts";
 import { signatureOf, structureOf } from "../shard/core/structure.ts";
 import { tableText } from "../target/core/shown-table.ts";

@@ -13,12 +13,12 @@ import {
   targetCreateTable,
 } from "@skein/mysql";
 import { dmErrors } from "../errors.ts";
+import { withExtractedColumns } from "../extracted/core/columns.ts";
+import { tableWithReferences } from "../extracted/core/references.ts";
+import { readExtractedReferences } from "../extracted/parents.ts";
 import { withRoutedKeys } from "../filter/core/router.ts";
 import { excerpt } from "./core/excerpt.ts";
-import { withExtractedColumns } from "./core/extracted-keys.ts";
-import { tableWithReferences } from "./core/extracted-references.ts";
 import { type DdlHandlerOptions } from "./ddl-options.ts";
-import { readExtractedReferences } from "./merged-parents.ts";
 import { commentVersion } from "./server-defaults.ts";
 
 /**

@@ -14,7 +14,8 @@ import {
   typeFacts,
   withDefaultSchema,
 } from "@skein/mysql";
-import { type Router, withoutExtracted, withSourceKeys } from "../filter/core/router.ts";
+import { withoutExtracted } from "../extracted/core/columns.ts";
+import { type Router, withSourceKeys } from "../filter/core/router.ts";
 import type { Target } from "../target/target.ts";
 import { nullWhenClosed } from "../target/target-errors.ts";
 import { defaultValue } from "./core/column-defaults.ts";

@@ -1,7 +1,8 @@
 /** The server defaults that affect DDL: charsets, collations and version. */
 
-import { type Connection, lowerName, MysqlServerError } from "@skein/mysql";
+import { type Connection, lowerName } from "@skein/mysql";
 import type { Target } from "../target/target.ts";
+import { isMissingColumn } from "../target/target-errors.ts";
 import type { SessionDefaults } from "./core/ddl-session.ts";
 import type { LoggingServer } from "./core/logged-statement.ts";
 
@@ -14,8 +15,6 @@ export interface ServerDefaults {
   readonly collations: Readonly<Record<string, string>>;
   readonly lowerCaseTableNames: 0 | 1 | 2;
 }
-
-const unknownColumn = 1054;
 
 type Queries = Pick<Connection, "query" | "flavor" | "serverVersion">;
 
@@ -101,7 +100,7 @@ export async function readCollationNames(server: Queries, signal: AbortSignal): 
   const full = "SELECT id, full_collation_name FROM information_schema.collation_character_set_applicability";
   const plain = "SELECT id, collation_name FROM information_schema.collations";
   const { rows } = await server.query(server.flavor === "mariadb" ? full : plain, signal).catch((error: unknown) => {
-    if (error instanceof MysqlServerError && error.errno === unknownColumn) return server.query(plain, signal);
+    if (isMissingColumn(error)) return server.query(plain, signal);
     throw error;
   });
   return new Map(rows.flatMap(([id, name]): [number, string][] => (id == null || name == null ? [] : [[Number(id), name]])));

@@ -12,11 +12,11 @@ import {
 } from "@skein/mysql";
 import { listTables } from "../copy/source.ts";
 import { dmErrors } from "../errors.ts";
+import { hasOtherExtracts } from "../extracted/others-rows.ts";
 import type { Route } from "../filter/core/router.ts";
 import { hasRows } from "../live/servers.ts";
 import { shardName, tableName } from "../shard/core/group.ts";
 import { changesCascades, refilledColumns, unevenColumns, valueLoss } from "../shard/core/value-loss.ts";
-import { hasOtherExtracts } from "../shard/others-extracts.ts";
 import type { TaskTable } from "../shard/task-tables.ts";
 import { bytesOf } from "../target/core/meta-tables.ts";
 import { nullWhenClosed } from "../target/target-errors.ts";

@@ -40,8 +40,11 @@ export async function isDroppedForSwap(
   return await lookAhead(options, drop, isSwap, signal);
 }
 
+/** Several parts ask about one statement. They must agree, and looking ahead may take seconds. */
+const verdicts = new WeakMap<QueryEvent, boolean>();
+
 /** Whether a new table gets the tool's triggers, or is dropped as in a dry run, before it is filled, renamed, exchanged or imitated. */
-export function isCreatedByTool(options: Options, table: PlaceName, create: QueryEvent, signal: AbortSignal): Promise<boolean> {
+export async function isCreatedByTool(options: Options, table: PlaceName, create: QueryEvent, signal: AbortSignal): Promise<boolean> {
   const realTable = options.online?.classify(table.name).realTable ?? "";
   const isTools: Judge = (event) => {
     if (event.kind === "rows") return sameAs(table)({ schema: event.table.schema, name: event.table.table }) ? false : null;
@@ -54,7 +57,9 @@ export function isCreatedByTool(options: Options, table: PlaceName, create: Quer
     if (!names.some(sameAs(table))) return next.names.some(({ role, name }) => role === "like" && name === table.name) ? false : null;
     return next.what === "drop table" ? true : names.length > 1 ? false : null;
   };
-  return lookAhead(options, create, isTools, signal);
+  const verdict = verdicts.get(create) ?? (await lookAhead(options, create, isTools, signal));
+  verdicts.set(create, verdict);
+  return verdict;
 }
 
 /** The first verdict after the statement; false if there is none. */

@@ -29,6 +29,7 @@ export class StatementFailure extends Error {
 
 const duplicateEntry = 1062;
 const unknownSchema = 1049;
+const unknownColumn = 1054;
 const unknownTable = 1146;
 
 /** A server's refusal, whether it was thrown as it is or as the cause of a coded error. */
@@ -47,6 +48,8 @@ export function isMissingTable(error: unknown): boolean {
   const errno = refusalIn(error)?.errno;
   return errno === unknownTable || errno === unknownSchema;
 }
+
+export const isMissingColumn = (error: unknown): boolean => refusalIn(error)?.errno === unknownColumn;
 
 /** The account lacks a privilege on a schema, a table or a column. */
 export const isDenied = (error: unknown): boolean => [1044, 1142, 1143].includes(refusalIn(error)?.errno ?? 0);

@@ -9,11 +9,16 @@ import { dmErrors } from "../../errors.ts";
 import { compilePattern, isPlainName, safeRegExp } from "./name-pattern.ts";
 import { memoizePair } from "./table-filter.ts";
 
+export interface ExtractedValue {
+  readonly column: string;
+  readonly value: string;
+}
+
 export interface Route {
   readonly schema: string;
   readonly table: string;
   /** Columns at the end of the target table, with the value that each of this source table's rows gets. */
-  readonly extracted: readonly { readonly column: string; readonly value: string }[];
+  readonly extracted: readonly ExtractedValue[];
 }
 
 export interface Router {
@@ -126,22 +131,4 @@ export function withRoutedKeys(table: TableDefinition, router: Router): TableDef
     return { ...key, referencedSchema: to.schema, referencedTable: to.table };
   });
   return { ...table, foreignKeys };
-}
-
-/** The target's table without the columns that its route fills, also in its keys. */
-export function withoutExtracted(table: TableDefinition, { extracted }: Route): TableDefinition {
-  const added = new Set(extracted.map(({ column }) => column.toLowerCase()));
-  const isOwn = (column: string | null) => !added.has(column?.toLowerCase() ?? "");
-  const indexes = table.indexes.map((index) => ({ ...index, parts: index.parts.filter(({ column }) => isOwn(column)) }));
-  const foreignKeys = table.foreignKeys.map((key) => ({
-    ...key,
-    columns: key.columns.filter(isOwn),
-    referencedColumns: key.referencedColumns.filter(isOwn),
-  }));
-  return {
-    ...table,
-    columns: table.columns.filter(({ name }) => isOwn(name)),
-    indexes: indexes.filter(({ parts }) => parts.length > 0),
-    foreignKeys,
-  };
 }

@@ -18,6 +18,7 @@ import {
 } from "@skein/mysql";
 import { hasFullText, lacksTransactions, tableKind } from "../../copy/core/row-rules.ts";
 import { dmErrors } from "../../errors.ts";
+import type { ExtractedValue } from "../../filter/core/router.ts";
 import { nameLiteral, textLiteral } from "../../target/core/meta-tables.ts";
 import { hasStricterKey } from "../../target/core/stricter-keys.ts";
 import { shortTimestampMax, strictMode, takesSameValues, valuesNotHeld } from "../../target/core/strictness.ts";
@@ -127,11 +128,6 @@ interface TargetAbilities {
   readonly hasOwnCascades?: boolean;
   /** Its extra columns are those of other shards. Without a default they get their type's zero, as when this shard adds them. */
   readonly hasOthersColumns?: boolean;
-}
-
-export interface ExtractedValue {
-  readonly column: string;
-  readonly value: string;
 }
 
 /** Session settings that statements of the table need and others must not have. */
@@ -264,11 +260,7 @@ export function planTable(
     overwritesSingly: dialect === "mysql" && hasWords,
     plainInserts: hasPeriodKey || keepsRowStart || isSequence,
     hasStricterKey: hasStricterKey(source, target, dialect),
-    isStrict: !takesSameValues(
-      source,
-      { ...target, columns: judged.filter((column) => !extracted.some((each) => holdsExtracted(column, each))) },
-      new Set(extracted.map(({ column }) => column.toLowerCase())),
-    ),
+    isStrict: !takesSameValues(source, { ...target, columns: judged }, extracted),
     keepsRowStart,
     // Only the last state of a sequence counts.
     identity: isSequence
@@ -288,12 +280,6 @@ export function planTable(
       return [{ columns: knownParts(unique.parts), fold: foldOf(known) }];
     }),
   };
-}
-
-/** Strict mode need not guard such a column. */
-function holdsExtracted({ name, type }: ColumnDefinition, { column, value }: ExtractedValue): boolean {
-  const isText = /^(?:var)?char$/.test(type.name) && /^[!-~]*$/.test(value);
-  return name.toLowerCase() === column.toLowerCase() && isText && value.length <= (type.length ?? 0);
 }
 
 function knownParts(parts: readonly (number | undefined)[]): readonly number[] | null {

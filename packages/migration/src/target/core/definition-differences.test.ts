@@ -1,6 +1,7 @@
 import { parseCreateTable, type ServerFlavor } from "@skein/mysql";
 import { expect, test } from "vitest";
-import { createRouter, withoutExtracted } from "../../filter/core/router.ts";
+import { withoutExtracted } from "../../extracted/core/columns.ts";
+import { createRouter } from "../../filter/core/router.ts";
 import { crossShardCascades, definitionDifferences } from "./definition-differences.ts";
 
 function differences([source, ours]: readonly [ServerFlavor, string], [target, theirs]: readonly [ServerFlavor, string]): string[] {

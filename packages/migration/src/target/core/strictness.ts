@@ -7,11 +7,13 @@ import {
   type ColumnDefinition,
   type ColumnType,
   type DdlDialect,
+  sameName,
   type TableDefinition,
   type TypeName,
   typeFacts,
   type Value,
 } from "@skein/mysql";
+import type { ExtractedValue } from "../../filter/core/router.ts";
 
 /** Zero dates, 31 February and id 0 are data in both. */
 export const lenientMode = "NO_AUTO_VALUE_ON_ZERO,ALLOW_INVALID_DATES";
@@ -67,14 +69,20 @@ function onlyInMariadb({ type }: ColumnDefinition, target: ColumnDefinition | un
   return type.name === "timestamp" ? matching(/1970-01-01 00:00:00\.0{0,5}[1-9]/) : null;
 }
 
-/** Every column of the target takes whatever the source's column of that name holds. `added`: columns that the route fills, in lower case. */
-export function takesSameValues(source: TableDefinition, target: TableDefinition, added: ReadonlySet<string> = new Set()): boolean {
+/** Every column of the target takes whatever the source's column of that name holds, or the value that the route fills in. */
+export function takesSameValues(source: TableDefinition, target: TableDefinition, extracted: readonly ExtractedValue[] = []): boolean {
   const byName = new Map(source.columns.map((column) => [column.name.toLowerCase(), column]));
   return target.columns.every((column) => {
     const from = byName.get(column.name.toLowerCase());
-    if (from === undefined) return !added.has(column.name.toLowerCase()) && fillsItself(column);
-    return takesAll(from, column);
+    if (from !== undefined) return takesAll(from, column);
+    const filled = extracted.find((each) => sameName(each.column, column.name));
+    return filled === undefined ? fillsItself(column) : holdsExtracted(column, filled);
   });
+}
+
+/** Whether the value is certain to fit, so that strict mode need not guard the column. */
+function holdsExtracted({ type }: ColumnDefinition, { value }: ExtractedValue): boolean {
+  return /^(?:var)?char$/.test(type.name) && /^[!-~]*$/.test(value) && value.length <= (type.length ?? 0);
 }
 
 /** An omitted value gets the column's default, even in strict mode. */

@@ -6,10 +6,10 @@ import type { ShardMode } from "../config/subtask-config.ts";
 import { loadCopyState } from "../copy/copy-store.ts";
 import { createCopyUnit } from "../copy/copy-unit.ts";
 import { endpointOf } from "../endpoint.ts";
+import { expectSources } from "../shard/task-locks.ts";
 import { doubtsOf, prepare } from "../sync/testing/history.ts";
 import { never, start, synced, world } from "../sync/testing/running-unit.ts";
 import { testSubtask } from "../testing/subtask.ts";
-import { expectSources } from "./task-locks.ts";
 
 let source: DatabaseServer;
 let target: DatabaseServer;

@@ -2,11 +2,9 @@
 import { type Connection, quoteIdentifier } from "@skein/mysql";
 import type { Route } from "../filter/core/router.ts";
 import { hasRows } from "../live/servers.ts";
+import { tableName } from "../shard/core/group.ts";
 import { bytesOf, textLiteral } from "../target/core/meta-tables.ts";
-import { refusalIn } from "../target/target-errors.ts";
-import { tableName } from "./core/group.ts";
-
-const unknownColumn = 1054;
+import { isMissingColumn } from "../target/target-errors.ts";
 
 /** Whether the common target of these routes has rows that none of them has filled. `target` is in "bytes" mode. */
 export async function hasOtherExtracts(target: Pick<Connection, "query">, routes: readonly Route[], signal: AbortSignal): Promise<boolean> {
@@ -19,7 +17,7 @@ export async function hasOtherExtracts(target: Pick<Connection, "query">, routes
   try {
     return await hasRows(target, `${bytesOf(tableName(first))} WHERE NOT (${[...new Set(own)].join(" OR ")})`, signal);
   } catch (error) {
-    if (refusalIn(error)?.errno === unknownColumn) return false;
+    if (isMissingColumn(error)) return false;
     throw error;
   }
 }

@@ -3,20 +3,6 @@ import { type AlterChange, type AlterTable, findColumn, type IndexPart, isKeptAs
 import type { Route } from "../../filter/core/router.ts";
 import { isUnique } from "../../shard/core/structure.ts";
 
-/** Holds any name twice, and three of them leave room in a key. */
-const extractedType = { name: "varchar", length: 128, charset: "utf8mb4", collation: "utf8mb4_bin" } as const;
-
-/** For a table that the target has yet to get. */
-export function withExtractedColumns(table: TableDefinition, { extracted }: Route): TableDefinition {
-  const added = extracted.filter(({ column }) => findColumn(table.columns, column) === undefined);
-  const parts = added.map(({ column }) => ({ column }));
-  return {
-    ...table,
-    columns: [...table.columns, ...added.map(({ column }) => ({ name: column, type: extractedType, nullable: false, defaultSql: "''" }))],
-    indexes: table.indexes.map((index) => (isUnique(index.kind) ? { ...index, parts: [...index.parts, ...parts] } : index)),
-  };
-}
-
 export function withExtractedKeys(alter: AlterTable, target: TableDefinition, route: Route): AlterTable {
   const extracted = route.extracted.map(({ column }) => column);
   const added = extracted.flatMap((name) => keyPart(name, target) ?? []);

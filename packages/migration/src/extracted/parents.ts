@@ -1,9 +1,9 @@
 /** Reads the target's parents of a table whose route extracts values. */
 import type { TableDefinition } from "@skein/mysql";
 import { tableName } from "../shard/core/group.ts";
-import { withExtractedColumns } from "./core/extracted-keys.ts";
-import { type ExtractedReference, extractedReference } from "./core/extracted-references.ts";
-import type { DdlHandlerOptions } from "./ddl-options.ts";
+import type { DdlHandlerOptions } from "../sync/ddl-options.ts";
+import { withExtractedColumns } from "./core/columns.ts";
+import { type ExtractedReference, extractedReference } from "./core/references.ts";
 
 /** `table` is the source's. */
 export async function readExtractedReferences(
