@@ -113,6 +113,12 @@ describe("a task", () => {
     expect(() => taskYaml({ ...task, binlog_filter_rule: {} })).toThrow("filter rule name nodrop not found.");
   });
 
+  test("with a rule for a source that it lacks is refused, unless an update has just taken that source out", () => {
+    const lacking = { ...task, source_config: { ...task.source_config, source_conf: [{ source_name: "oa-1" }] } };
+    expect(() => taskYaml(lacking)).toThrow("a rule for source oa-2, which is not in `source_conf`");
+    expect(parseTask(taskYaml(lacking, taskYaml(task))).sourceIds).toEqual(["oa-1"]);
+  });
+
   test("written for dmctl shows databases as tables without a name", () => {
     const yaml = `
 name: t

@@ -6,6 +6,7 @@ import { isDeepStrictEqual } from "node:util";
 import { checkShape } from "@skein/base";
 import { type FilterShape, type RouteShape, routeKeys } from "../config/rule-keys.ts";
 import type { InstanceShape, TaskShape } from "../config/task-keys.ts";
+import { dmErrors } from "../errors.ts";
 import { isPlainName } from "../filter/core/name-pattern.ts";
 import type { ApiTask, BinlogFilterRule, TableMigrateRule } from "./api-task.ts";
 import { changedList, emptyList, everyTable, type RulePattern } from "./changed-list.ts";
@@ -66,6 +67,16 @@ function sameTables<T extends RouteShape | FilterShape>(
 const noRoute = checkShape(routeKeys.schema, {}, "routes");
 
 export const apiFilterOf = (filter: FilterShape): BinlogFilterRule => ({ ignore_event: filter.events, ignore_sql: filter["sql-pattern"] });
+
+/** Throws 49001 for a rule that would have no effect, and so leave its tables behind. */
+export function checkRuleSources(task: ApiTask, former: ApiTask["source_config"]["source_conf"]): void {
+  const known = new Set([...task.source_config.source_conf, ...former].map(({ source_name }) => source_name));
+  const stray = task.table_migrate_rule.find(({ source }) => !known.has(source.source_name));
+  if (stray !== undefined)
+    throw dmErrors.openapiCommon([
+      `\`table_migrate_rule\` has a rule for source ${stray.source.source_name}, which is not in \`source_conf\`; add the source there, or correct the rule`,
+    ]);
+}
 
 /** Takes over the rules of one source where they differ from those that were shown. Changes `shape`, which is the caller's own. */
 export function changeRules(shape: TaskShape, instance: InstanceShape, task: ApiTask, isNew: boolean): InstanceShape {

@@ -16,7 +16,7 @@ import { loaderOf } from "../config/units.ts";
 import { changeKeys, showKeys } from "./api-keys.ts";
 import type { ApiTask } from "./api-task.ts";
 import { hidden, shownSecurity, withKeptSecrets, withoutSecrets, withSecurity } from "./security-conversion.ts";
-import { apiFilterOf, changeRules, rulesOf } from "./table-rules.ts";
+import { apiFilterOf, changeRules, checkRuleSources, rulesOf } from "./table-rules.ts";
 
 /** Builds task.yaml from a request. `stored` supplies masked secrets and everything that the OpenAPI does not expose. */
 export function taskYaml(task: ApiTask, stored?: string): string {
@@ -87,6 +87,8 @@ function changed(ground: TaskShape | null, task: ApiTask): TaskShape {
   const shape =
     ground ??
     checkShape(taskKeys.schema, { "target-database": {}, mydumpers: { new: {} }, loaders: { new: {} }, syncers: { new: {} } }, "task");
+  // A client may take a source out of the task and leave its rules behind.
+  checkRuleSources(task, seen?.source_config.source_conf ?? []);
   const [first] = shape["mysql-instances"];
   const instances = task.source_config.source_conf.map((source): InstanceShape => {
     const name = source.source_name;
