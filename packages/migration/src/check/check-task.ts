@@ -118,7 +118,7 @@ async function runChecks(
     ...sources.flatMap((source) => countItems(source, signal)),
     ...targetItems(sources, target, signal),
     ...sources.flatMap((source) => sourceItems(world, source, target, startTime, signal)),
-    ...structureItems(sources, target, { removesMeta, started, startTime }, signal),
+    ...structureItems(world, sources, target, { removesMeta, started, startTime }, signal),
     ...importModeItems(subtasks),
   ].filter(({ item }) => !first.ignoreCheckingItems.includes(item));
   const results: CheckResult[] = [];
@@ -427,6 +427,7 @@ async function binlogSchemaProblems({ subtask, connection, tables }: Source, sig
 }
 
 function structureItems(
+  world: World,
   sources: readonly Source[],
   target: Connection,
   { removesMeta, started, startTime }: Required<Pick<CheckOptions, "removesMeta" | "started" | "startTime">>,
@@ -460,7 +461,7 @@ function structureItems(
             problems.push(...warn(`${length} tables are merged into ${name}: without \`shard-mode\`, a schema change of one affects all`));
         const ofTask = first.subtask.mode === "dump" ? [] : sources.flatMap((source) => overlapRisks(source, started.filter(doesSync)));
         for (const source of sources) {
-          if (replicates) ofTask.push(...(await mergeRisks(source, started, target, signal)));
+          if (replicates) ofTask.push(...(await mergeRisks(world, source, started, target, signal)));
           problems.unshift(...(await ownSqlProblems(source, target, signal)));
           if (source.subtask.mode === "all") problems.unshift(...unevenSelection(source));
           if (isCopying) problems.unshift(...(await dumperProblems(source, target, signal)));

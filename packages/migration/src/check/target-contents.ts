@@ -1,7 +1,8 @@
 /** What the target's existing tables bring with them that would make their rows differ from the source's. */
-import type { CodedError } from "@skein/base";
+import { type CodedError, timeLimit, type World } from "@skein/base";
 import { type Connection, MysqlServerError, quoteIdentifier, quoteTable, quoteText } from "@skein/mysql";
 import type { SubtaskConfig } from "../config/subtask-config.ts";
+import { listTables, openSource } from "../copy/source.ts";
 import { dmErrors } from "../errors.ts";
 import type { Route } from "../filter/core/router.ts";
 import { routedTables, selectionOf } from "../filter/core/table-selection.ts";
@@ -13,6 +14,8 @@ import { cutoverKey, warningQuery } from "../target/row-warning-store.ts";
 import type { Source } from "./source-facts.ts";
 
 type Server = Pick<Connection, "query">;
+
+const otherSourceMsMax = 3000;
 
 /**
  * Triggers on the tables that a task writes, events in their schemas, and names among those that mean one table in the target.
@@ -187,13 +190,13 @@ export function overlapRisks(origin: Source, others: readonly SubtaskConfig[]): 
 }
 
 /** Tables that one of the other tasks fills from another source table. */
-export async function mergeRisks(origin: Source, others: readonly SubtaskConfig[], target: Connection, signal: AbortSignal) {
+export async function mergeRisks(world: World, origin: Source, others: readonly SubtaskConfig[], target: Connection, signal: AbortSignal) {
   const { name, sourceId, to } = origin.subtask;
   const routed = routedTables(origin);
   const risks: CodedError[] = [];
   for (const other of others) {
     if (other.name === name || other.to.host !== to.host || other.to.port !== to.port) continue;
-    const filled = await filledTables(other, target, signal);
+    const filled = await filledTables(world, other, target, signal);
     const { filter } = selectionOf(other);
     const own = routed.filter(({ schema, table }) => other.sourceId !== sourceId || !filter.tableAllowed(schema, table));
     for (const table of new Set(own.map(({ route }) => quoteTable(route.schema, route.table))))
@@ -202,16 +205,30 @@ export async function mergeRisks(origin: Source, others: readonly SubtaskConfig[
   return risks;
 }
 
-/** The quoted tables that a subtask has copied or replicated to, or that its routes name. */
-async function filledTables(subtask: SubtaskConfig, target: Connection, signal: AbortSignal): Promise<Set<string>> {
+/** The quoted tables that a subtask has copied, replicates to, or names in its routes. */
+async function filledTables(world: World, subtask: SubtaskConfig, target: Connection, signal: AbortSignal): Promise<Set<string>> {
   const select = (suffix: string) =>
     rowsOrNone(target, `SELECT cp_schema, cp_table FROM ${metaName(subtask, suffix)} WHERE id = ${quoteText(subtask.sourceId)}`, signal);
   const rows = [...(await select("copy_table")), ...(await select("syncer_checkpoint"))];
-  const tables = rows.map(([schema, table]) => ({ schema: schema ?? "", table: table ?? "" }));
+  const recorded = rows.map(([schema, table]) => ({ schema: schema ?? "", table: table ?? "" }));
+  // Without a copy, a table is on record only once it has changed.
+  const tables = [...recorded, ...(subtask.mode === "incremental" ? await presentTables(world, subtask, signal) : [])];
   return new Set([
     ...routedTables({ subtask, tables }).map(({ route }) => quoteTable(route.schema, route.table)),
     ...subtask.routes.map(({ targetSchema, targetTable }) => quoteTable(targetSchema, targetTable)),
   ]);
+}
+
+/** None if the source does not answer: another task's trouble must not hold up this one. */
+async function presentTables(world: World, { from }: SubtaskConfig, signal: AbortSignal) {
+  using limit = timeLimit(world.clock, otherSourceMsMax, [signal]);
+  try {
+    await using connection = await openSource(world, from, limit.signal);
+    return await listTables(connection, limit.signal);
+  } catch {
+    signal.throwIfAborted();
+    return [];
+  }
 }
 
 const isSamePlace = (one: Route, other: Route) => one.schema === other.schema && one.table === other.table;
