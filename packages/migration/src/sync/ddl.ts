@@ -41,6 +41,7 @@ import { warnOfLastingDoubts } from "./lasting-doubts.ts";
 import { dropLaterKeys, restoreLaterKeys } from "./later-keys.ts";
 import { LoggedDdl, parseOwn } from "./logged-ddl.ts";
 import { noteAlteredTables } from "./note-altered.ts";
+import { OtherSpellings } from "./other-spellings.ts";
 import { hasOtherNames, ReadBack } from "./read-back.ts";
 import { RebuiltDdl } from "./rebuilt-ddl.ts";
 import { refuseOwnValues, refuseRewrite } from "./refused-alters.ts";
@@ -72,6 +73,7 @@ export class DdlHandler {
   readonly #rebuilt: RebuiltDdl;
   readonly #forOperator: RebuiltDdl;
   readonly #readBack: ReadBack;
+  readonly #spellings: OtherSpellings;
   readonly #written: WrittenDdlOptions;
   #isReady = false;
   #sessionDefaults: SessionDefaults | null = null;
@@ -88,6 +90,7 @@ export class DdlHandler {
     this.#zones = new TimeZones(options);
     this.#charsets = new SchemaCharsets(options);
     this.#readBack = new ReadBack(options);
+    this.#spellings = new OtherSpellings(options);
     const shared = {
       ...options,
       steps: this.#steps,
@@ -120,6 +123,8 @@ export class DdlHandler {
     if (outline?.what.endsWith("database") === true)
       definitions.markSchemas(outline.what === "drop database" || outline.orReplace ? (outline.names[0]?.schema ?? null) : null);
     if (outline?.what === "create table" && !outline.saysCharset) await this.#learnCharset(outline, event, signal);
+    const [created] = outline?.what.startsWith("create table") === true ? concernedNames(outline, event.schema) : [];
+    if (created !== undefined) await this.#spellings.check(created, signal);
     refuseStrayInstructions(this.#options, place.start, event);
     await this.#steps.begin(event, signal);
     const outcome = await (shards === null

@@ -2,7 +2,7 @@
 import { metastoreErrors } from "@skein/metastore";
 import { openConnection } from "@skein/mysql";
 import { type DatabaseServer, startMariadb } from "@skein/servers";
-import { afterAll, beforeAll, expect, test } from "vitest";
+import { afterAll, beforeAll, expect, onTestFinished, test } from "vitest";
 import { checkTask } from "../check/check-task.ts";
 import type { RouteRule, SubtaskConfig } from "../config/subtask-config.ts";
 import { loadCopyState } from "../copy/copy-store.ts";
@@ -496,4 +496,21 @@ test("under shard-mode, a database that the only source creates again with anoth
   } finally {
     await running.kill();
   }
+});
+
+test.each(["", "pessimistic"] as const)("two sources' spellings of one table are reported with shard-mode '%s'", async (shardMode) => {
+  await using folding = await startMariadb(world, { settings: { "lower-case-table-names": "1" } });
+  const create = "CREATE TABLE Orders (id INT PRIMARY KEY)";
+  const config = { ...(await prepare(source, folding, { prepared: create, copied: "DO 0", logged: create })), shardMode };
+  // The target doubles as the source that ignores letter case.
+  const other = { ...config, sourceId: "other", from: config.to };
+  const running = start(config, "w1", world, null, async () => [config, other]);
+  onTestFinished(running.kill);
+  await synced(running, config);
+  expect(await comparedWarnings(running)).toContainEqual(
+    expect.objectContaining({ code: 26114, detail: expect.stringContaining("`d`.`Orders` and `d`.`orders`") }),
+  );
+  if (shardMode !== "") return;
+  await source.sql("TRUNCATE d.Orders");
+  expect(await running.ended).toMatchObject({ error: { code: 36140 } });
 });

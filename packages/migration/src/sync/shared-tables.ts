@@ -165,7 +165,7 @@ export async function isMerged(options: DdlHandlerOptions, table: PlaceName, eve
 
 /** The first of the tables whose target has a source table besides them, or its rows. Earlier rows are then applied, for the operator to work on. */
 async function firstMerged(options: DdlHandlerOptions, names: readonly PlaceName[], event: QueryEvent, signal: AbortSignal) {
-  const { taskTables, tables, router, online, beforeExecute } = options;
+  const { taskTables, tables, router, online, foldName, beforeExecute } = options;
   const followed = names.filter(
     ({ schema, name }) =>
       tables.isWanted(schema, name) && !tables.isCopied(schema, name, event.end) && online?.isToolTable(schema, name) !== true,
@@ -177,7 +177,8 @@ async function firstMerged(options: DdlHandlerOptions, names: readonly PlaceName
   for (const { schema, name } of followed) {
     const target = tableName(router.route(schema, name));
     const own = names.map((each) => router.route(each.schema, each.name)).filter((route) => tableName(route) === target);
-    if (!others.some(({ route }) => tableName(route) === target) && !(await hasOtherExtracts(options.target, own, signal))) continue;
+    const isShared = others.some(({ route }) => foldName(tableName(route)) === foldName(target));
+    if (!isShared && !(await hasOtherExtracts(options.target, own, signal))) continue;
     await beforeExecute();
     return { shard: quoteTable(schema, name), target };
   }

@@ -1,0 +1,29 @@
+/** Sources that differ in `lower_case_table_names` give one statement's table two names, which the target may take for one. */
+import { dmErrors } from "../errors.ts";
+import { tableName } from "../shard/core/group.ts";
+import { nullWhenClosed } from "../target/target-errors.ts";
+import type { PlaceName } from "./core/written-statement.ts";
+import type { DdlHandlerOptions } from "./ddl-options.ts";
+
+export class OtherSpellings {
+  readonly #options: DdlHandlerOptions;
+  /** Listing the sources' tables is slow, and one that comes later is seen by its own source. */
+  readonly #checked = new Set<string>();
+
+  constructor(options: DdlHandlerOptions) {
+    this.#options = options;
+  }
+
+  /** Call before a table is created. Warns with 26114 if another source fills it under another spelling: locks go by the exact name. */
+  async check({ schema, name }: PlaceName, signal: AbortSignal): Promise<void> {
+    const { tables, router, foldName, taskTables, definitions } = this.#options;
+    if (foldName("A") === "A" || !tables.isWanted(schema, name)) return;
+    const route = router.route(schema, name);
+    const own = tableName(route);
+    if (this.#checked.has(own) || (await tables.targetDefinition(route.schema, route.table, signal).catch(nullWhenClosed)) === null) return;
+    const others = (await taskTables(signal)).flatMap((each) => (each.isOwnSource ? [] : tableName(each.route)));
+    this.#checked.add(own);
+    const other = others.find((each) => each !== own && foldName(each) === foldName(own));
+    if (other !== undefined) definitions.warn(`${own} is ${other}`, () => dmErrors.sameTargetTable([[own, other].toSorted()]));
+  }
+}
