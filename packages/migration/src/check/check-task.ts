@@ -20,6 +20,7 @@ import { leanestRowImage, logsEveryCascade } from "../copy/source.ts";
 import { endpointOf } from "../endpoint.ts";
 import { dmErrors } from "../errors.ts";
 import { routedTables } from "../filter/core/table-selection.ts";
+import { nameFolding, readServerDefaults } from "../sync/server-defaults.ts";
 import { hasStartPosition } from "../sync/start-point.ts";
 import { positionAtTime } from "../sync/start-time.ts";
 import { binlogFilterOf, unloggedSchemas } from "./core/binlog-filter.ts";
@@ -34,7 +35,7 @@ import { checkRowImages, readTablePairs } from "./row-image-check.ts";
 import { collidingKeys } from "./shard-keys.ts";
 import { open, readGrants, readSource, type Source, unreadableSchemas, variable } from "./source-facts.ts";
 import { structureProblems } from "./structure-check.ts";
-import { cutoverRisks, formerTaskRisks, mergeRisks, overlapRisks, skippedLogRisks } from "./target-contents.ts";
+import { cutoverRisks, formerTaskRisks, mergeRisks, overlapRisks, presentStartRisks, skippedLogRisks } from "./target-contents.ts";
 
 export interface CheckOutcome {
   readonly passed: boolean;
@@ -53,6 +54,8 @@ export interface CheckOptions {
   readonly removesMeta?: boolean;
   /** Those that the cluster has started. */
   readonly started?: readonly SubtaskConfig[];
+  /** Those that it has created or stopped. Resuming one runs no prechecks. */
+  readonly stopped?: readonly SubtaskConfig[];
   readonly signal?: AbortSignal;
 }
 
@@ -102,7 +105,7 @@ const warn = (text: string): CheckProblem[] => [{ severity: "warn", short_error:
 async function runChecks(
   world: World,
   subtasks: readonly SubtaskConfig[],
-  { startTime = "", removesMeta = false, started = [] }: CheckOptions,
+  { startTime = "", removesMeta = false, started = [], stopped = [] }: CheckOptions,
   signal: AbortSignal,
 ): Promise<CheckResult[]> {
   const [first] = subtasks;
@@ -118,7 +121,7 @@ async function runChecks(
     ...sources.flatMap((source) => countItems(source, signal)),
     ...targetItems(sources, target, signal),
     ...sources.flatMap((source) => sourceItems(world, source, target, startTime, signal)),
-    ...structureItems(world, sources, target, { removesMeta, started, startTime }, signal),
+    ...structureItems(world, sources, target, { removesMeta, started, stopped, startTime }, signal),
     ...importModeItems(subtasks),
   ].filter(({ item }) => !first.ignoreCheckingItems.includes(item));
   const results: CheckResult[] = [];
@@ -430,7 +433,7 @@ function structureItems(
   world: World,
   sources: readonly Source[],
   target: Connection,
-  { removesMeta, started, startTime }: Required<Pick<CheckOptions, "removesMeta" | "started" | "startTime">>,
+  { removesMeta, started, stopped, startTime }: Required<Pick<CheckOptions, "removesMeta" | "started" | "stopped" | "startTime">>,
   signal: AbortSignal,
 ): Item[] {
   const [first] = sources;
@@ -459,9 +462,12 @@ function structureItems(
         for (const [name, { length }] of shardMode === "" && doesSync(first.subtask) ? groups : [])
           if (length > 1)
             problems.push(...warn(`${length} tables are merged into ${name}: without \`shard-mode\`, a schema change of one affects all`));
-        const ofTask = first.subtask.mode === "dump" ? [] : sources.flatMap((source) => overlapRisks(source, started.filter(doesSync)));
+        const others = [...started, ...stopped];
+        const fold = nameFolding(await readServerDefaults(target, signal));
+        const ofTask =
+          first.subtask.mode === "dump" ? [] : sources.flatMap((source) => overlapRisks(source, others.filter(doesSync), fold));
         for (const source of sources) {
-          if (replicates) ofTask.push(...(await mergeRisks(world, source, started, target, signal)));
+          if (replicates) ofTask.push(...(await mergeRisks(world, source, others, target, fold, signal)));
           problems.unshift(...(await ownSqlProblems(source, target, signal)));
           if (source.subtask.mode === "all") problems.unshift(...unevenSelection(source));
           if (isCopying) problems.unshift(...(await dumperProblems(source, target, signal)));
@@ -470,8 +476,10 @@ function structureItems(
         if (removesMeta && first.subtask.mode === "incremental")
           ofTask.unshift(...(await skippedLogRisks(first.subtask, placed, target, signal)));
         for (const source of startTime === "" ? sources : [])
-          if (source.subtask.mode === "incremental" && !hasStartPosition(source.subtask))
-            ofTask.unshift(...(await formerTaskRisks(source, started, target, signal)));
+          if (source.subtask.mode === "incremental" && !hasStartPosition(source.subtask)) {
+            const gaps = await formerTaskRisks(source, started, target, signal);
+            ofTask.unshift(...(gaps.length > 0 ? gaps : await presentStartRisks(source, target, signal)));
+          }
         for (const { subtask } of removesMeta ? [] : sources) ofTask.unshift(...(await cutoverRisks(subtask, target, signal)));
         return [...ofTask.flatMap(({ message }) => warn(message)), ...problems];
       },

@@ -78,3 +78,14 @@ test("they warn if a task begins at the present although a stopped one has a che
   for (const change of harmless) expect(await warns(change)).toBe(false);
   expect(await warns({ name: "new" }, [former])).toBe(false);
 });
+
+test("they warn if a task begins at the present, and nothing says that the target has the source's rows", async () => {
+  await using source = await startMariadb(world);
+  await using target = await startMariadb(world);
+  const config = await prepare(source, target, { copied: "CREATE TABLE t (id INT PRIMARY KEY)", logged: "DO 0" });
+  const warns = async (change: Partial<typeof config>) =>
+    (await checkTask(world, [{ ...config, meta: null, ...change }])).text.includes("26156");
+  expect(await warns({ name: "new" })).toBe(false);
+  await source.sql("INSERT d.t VALUES (1)");
+  expect([await warns({ name: "new" }), await warns({ name: "new", meta: config.meta }), await warns({})]).toEqual([true, false, false]);
+});

@@ -8,6 +8,7 @@ import type { Route } from "../filter/core/router.ts";
 import { routedTables, selectionOf } from "../filter/core/table-selection.ts";
 import { loadScopes } from "../live/saved-scopes.ts";
 import { hasRows, metaName } from "../live/servers.ts";
+import { tableName } from "../shard/core/group.ts";
 import type { NameFolding } from "../sync/server-defaults.ts";
 import { keysFromOutside, readForeignKeys } from "../target/foreign-keys.ts";
 import { cutoverKey, warningQuery } from "../target/row-warning-store.ts";
@@ -126,6 +127,17 @@ export async function formerTaskRisks(
   return risks;
 }
 
+/** For an `incremental` task without a start position. Nothing on record says that the target has what its tables hold by now. */
+export async function presentStartRisks(origin: Source, target: Connection, signal: AbortSignal): Promise<CodedError[]> {
+  const { subtask, connection, tables } = origin;
+  for (const suffix of ["syncer_checkpoint", "copy_table"])
+    if ((await hasRowsIfTold(target, `${metaName(subtask, suffix)} WHERE id = ${quoteText(subtask.sourceId)}`, signal)) === true) return [];
+  await limitLockWaits(connection, signal);
+  for (const { schema, table } of tables)
+    if ((await hasRowsIfTold(connection, quoteTable(schema, table), signal)) === true) return [dmErrors.presentStart([subtask.sourceId])];
+  return [];
+}
+
 /** What the records of an earlier copy keep the task from copying. */
 export async function earlierCopyRisks(origin: Source, target: Connection, signal: AbortSignal): Promise<CodedError[]> {
   const { subtask, connection } = origin;
@@ -177,46 +189,54 @@ export async function begunTables({ subtask }: Source, target: Connection, signa
 }
 
 /** Tables that one of the other tasks already replicates from the same source to the same place. */
-export function overlapRisks(origin: Source, others: readonly SubtaskConfig[]): CodedError[] {
+export function overlapRisks(origin: Source, others: readonly SubtaskConfig[], fold: NameFolding): CodedError[] {
   const { name, sourceId, to } = origin.subtask;
   return others.flatMap((other) => {
     if (other.name === name || other.sourceId !== sourceId || other.to.host !== to.host || other.to.port !== to.port) return [];
     const { filter, router } = selectionOf(other);
     return routedTables(origin).flatMap(({ schema, table, route }) => {
-      const isSame = filter.tableAllowed(schema, table) && isSamePlace(router.route(schema, table), route);
+      const isSame = filter.tableAllowed(schema, table) && fold(tableName(router.route(schema, table))) === fold(tableName(route));
       return isSame ? dmErrors.sharedWithTask([quoteTable(schema, table), other.name]) : [];
     });
   });
 }
 
 /** Tables that one of the other tasks fills from another source table. */
-export async function mergeRisks(world: World, origin: Source, others: readonly SubtaskConfig[], target: Connection, signal: AbortSignal) {
+export async function mergeRisks(
+  world: World,
+  origin: Source,
+  others: readonly SubtaskConfig[],
+  target: Connection,
+  fold: NameFolding,
+  signal: AbortSignal,
+) {
   const { name, sourceId, to } = origin.subtask;
   const routed = routedTables(origin);
   const risks: CodedError[] = [];
   for (const other of others) {
     if (other.name === name || other.to.host !== to.host || other.to.port !== to.port) continue;
-    const filled = await filledTables(world, other, target, signal);
+    const filled = new Set((await filledTables(world, other, target, signal)).map(fold));
     const { filter } = selectionOf(other);
     const own = routed.filter(({ schema, table }) => other.sourceId !== sourceId || !filter.tableAllowed(schema, table));
     for (const table of new Set(own.map(({ route }) => quoteTable(route.schema, route.table))))
-      if (filled.has(table)) risks.push(dmErrors.mergedWithTask([table, other.name]));
+      if (filled.has(fold(table))) risks.push(dmErrors.mergedWithTask([table, other.name]));
   }
   return risks;
 }
 
 /** The quoted tables that a subtask has copied, replicates to, or names in its routes. */
-async function filledTables(world: World, subtask: SubtaskConfig, target: Connection, signal: AbortSignal): Promise<Set<string>> {
+async function filledTables(world: World, subtask: SubtaskConfig, target: Connection, signal: AbortSignal): Promise<string[]> {
   const select = (suffix: string) =>
     rowsOrNone(target, `SELECT cp_schema, cp_table FROM ${metaName(subtask, suffix)} WHERE id = ${quoteText(subtask.sourceId)}`, signal);
   const rows = [...(await select("copy_table")), ...(await select("syncer_checkpoint"))];
   const recorded = rows.map(([schema, table]) => ({ schema: schema ?? "", table: table ?? "" }));
   // Without a copy, a table is on record only once it has changed.
-  const tables = [...recorded, ...(subtask.mode === "incremental" ? await presentTables(world, subtask, signal) : [])];
-  return new Set([
+  const isOnRecord = subtask.mode !== "incremental" && recorded.length > 0;
+  const tables = isOnRecord || subtask.mode === "dump" ? recorded : [...recorded, ...(await presentTables(world, subtask, signal))];
+  return [
     ...routedTables({ subtask, tables }).map(({ route }) => quoteTable(route.schema, route.table)),
     ...subtask.routes.map(({ targetSchema, targetTable }) => quoteTable(targetSchema, targetTable)),
-  ]);
+  ];
 }
 
 /** None if the source does not answer: another task's trouble must not hold up this one. */

@@ -311,6 +311,12 @@ export const commonErrors = {
     (table: string, column: string) => `the route extracts no value from the name of ${table}, so its rows get an empty ${column}`,
     "Please leave the table out if it is no shard, or correct the expression and the rows in the target.",
   ),
+  presentStart: check(
+    26156,
+    (source: string) =>
+      `the task has no start position and no checkpoint for ${source}, so it begins at the present, and earlier changes that the target lacks never arrive`,
+    "Unless the source has been idle since you filled the target, please give the position in `meta` (OpenAPI: in `source_conf`), or a start time.",
+  ),
   schemaDefaults: check(
     26121,
     (schema: string, own: string, other: string, alter: string) =>

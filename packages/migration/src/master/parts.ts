@@ -7,8 +7,8 @@ import type { MasterParts } from "./service-context.ts";
 
 export function masterParts(world: World): MasterParts {
   return {
-    checkTask: (subtasks, { errorCount, warnCount, startTime, removesMeta = false, started, signal }) =>
-      checkTask(world, subtasks, { errorsMax: errorCount, warningsMax: warnCount, startTime, removesMeta, started, signal }),
+    checkTask: (subtasks, { errorCount, warnCount, ...options }) =>
+      checkTask(world, subtasks, { errorsMax: errorCount, warningsMax: warnCount, ...options }),
     removeMeta: (subtask, signal) => removeMeta(world, endpointOf(subtask.to), subtask, signal),
   };
 }

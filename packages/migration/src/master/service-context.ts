@@ -63,6 +63,7 @@ export interface MasterParts {
       readonly startTime: string;
       readonly removesMeta?: boolean;
       readonly started: readonly SubtaskConfig[];
+      readonly stopped: readonly SubtaskConfig[];
       readonly signal: AbortSignal;
     },
   ) => Promise<CheckOutcome>;

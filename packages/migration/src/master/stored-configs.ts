@@ -23,13 +23,15 @@ export function subtasksOf(
   });
 }
 
-/** All that are not stopped. Their passwords stay as they are stored. */
-export function startedSubtasks(state: SchedulerState): SubtaskConfig[] {
-  return [...state.subtasks].flatMap(([source, tasks]) =>
-    [...tasks.keys()].flatMap((task) =>
-      state.stages.get(source)?.get(task) === "Stopped" ? [] : subtasksOf(state, task, [source], (text) => text),
-    ),
+/** All of the cluster's, for the prechecks. */
+export function clusterSubtasks(state: SchedulerState, decrypt: (text: string) => string): Record<"started" | "stopped", SubtaskConfig[]> {
+  const all = [...state.subtasks].flatMap(([source, tasks]) =>
+    [...tasks.keys()].flatMap((task) => subtasksOf(state, task, [source], decrypt)),
   );
+  const { started = [], stopped = [] } = Object.groupBy(all, ({ sourceId, name }) =>
+    state.stages.get(sourceId)?.get(name) === "Stopped" ? "stopped" : "started",
+  );
+  return { started, stopped };
 }
 
 /** Selects the instances named in a request. The second list holds sources that are not in the task. */

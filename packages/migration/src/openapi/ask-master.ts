@@ -21,6 +21,8 @@ export interface ApiRequest {
   readonly params: Readonly<Record<string, string>>;
   readonly query: Readonly<Record<string, unknown>>;
   readonly body: Readonly<Record<string, unknown>>;
+  /** Paths in the body. Clients of other versions send such fields, so they are not refused. */
+  readonly unknownFields: readonly string[];
   readonly signal: AbortSignal;
 }
 

@@ -24,6 +24,16 @@ export function shapeProblem(shape: Shape, value: unknown, path = ""): string | 
   return null;
 }
 
+/** The paths of the fields that the shape does not have, in a value that fits it. */
+export function unknownFields(shape: Shape, value: unknown, path = ""): string[] {
+  if (typeof value !== "object" || value === null) return [];
+  if (shape.items === undefined && shape.properties === undefined && shape.additionalProperties === undefined) return [];
+  return Object.entries(value).flatMap(([name, field]) => {
+    const inner = shape.items ?? shape.properties?.[name] ?? shape.additionalProperties;
+    return inner === undefined ? `${path}/${name}` : unknownFields(inner, field, `${path}/${name}`);
+  });
+}
+
 function hasType(shape: Shape, value: unknown): boolean {
   switch (shape.type) {
     case "object":

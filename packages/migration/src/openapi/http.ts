@@ -8,7 +8,7 @@ import { isCodedError } from "@skein/base";
 import { withPage } from "@skein/dashboard/page";
 import { ApiError, codedForm } from "./api-error.ts";
 import type { ApiContext } from "./ask-master.ts";
-import { queryValue, shapeProblem } from "./check-request.ts";
+import { queryValue, shapeProblem, unknownFields } from "./check-request.ts";
 import { dashboardOperations, withoutEchoes } from "./dashboard-handlers.ts";
 import { type Operation, openApiDocument, operations } from "./document.ts";
 import { answerGateway } from "./gateway.ts";
@@ -67,7 +67,8 @@ async function answer(
     const value = checkedBody(operation, body);
     const handle = handlers[operation.id];
     if (handle === undefined) throw new Error(`operation ${operation.id} has no handler`);
-    const result = await handle({ params, query, body: value, signal }, options);
+    const unknown = operation.body === undefined ? [] : unknownFields(operation.body, value);
+    const result = await handle({ params, query, body: value, unknownFields: unknown, signal }, options);
     if (result === undefined) return send(response, operation.success, null, "");
     return send(
       response,

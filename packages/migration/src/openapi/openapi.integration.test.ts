@@ -4,8 +4,10 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { freePort, nodeWorld } from "@skein/base";
 import { type DatabaseServer, startMariadb } from "@skein/servers";
-import { afterAll, beforeAll, describe, expect, test } from "vitest";
+import { afterAll, beforeAll, describe, expect, onTestFinished, test } from "vitest";
 import { runDmctl } from "../control/dmctl.ts";
+import { masterParts } from "../master/parts.ts";
+import type { MasterParts } from "../master/service-context.ts";
 import { startTestMaster } from "../testing/master.ts";
 import type { Unit } from "../unit.ts";
 import { startWorker } from "../worker/dm-worker.ts";
@@ -16,6 +18,7 @@ const cleanups: (() => Promise<void>)[] = [];
 let database: DatabaseServer;
 let base: string;
 let address: string;
+let runsPrechecks = false;
 
 beforeAll(async () => {
   database = await startMariadb(world);
@@ -24,7 +27,10 @@ beforeAll(async () => {
   const port = await freePort(world);
   address = `127.0.0.1:${port}`;
   base = `http://${address}`;
-  const master = await startTestMaster(world, { name: "m1", folder, address, flags: ["-openapi", "-max-sources-per-worker=2"] });
+  const checkTask: MasterParts["checkTask"] = async (...given) =>
+    runsPrechecks ? await masterParts(world).checkTask(...given) : { passed: true, text: "pre-check is passed. " };
+  const flags = ["-openapi", "-max-sources-per-worker=2"];
+  const master = await startTestMaster(world, { name: "m1", folder, address, flags, parts: { checkTask } });
   cleanups.push(() => master.close());
   const workerPort = await freePort(world);
   const worker = await startWorker(
@@ -248,6 +254,30 @@ describe("a master's HTTP", () => {
     await api("POST", "/tasks/oat/stop", {});
     expect((await api("DELETE", "/tasks/oat")).status).toBe(204);
     for (const { source_name } of sources) await api("DELETE", `/sources/${source_name}`);
+  });
+
+  test("warns of what a task would otherwise miss or repeat", async () => {
+    runsPrechecks = true;
+    onTestFinished(() => void (runsPrechecks = false));
+    await database.sql("CREATE DATABASE gaps; CREATE TABLE gaps.t (id INT PRIMARY KEY); INSERT gaps.t VALUES (1)");
+    for (const source_name of ["oa-1", "oa-2"]) await api("POST", "/sources", { source: { ...source(), source_name } });
+    const table_migrate_rule = [{ source: { source_name: "oa-1", schema: "gaps", table: "*" }, target: { schema: "gaps2" } }];
+    const [one, two] = [{ source_name: "oa-1" }, { source_name: "oa-2" }];
+    const send = async (method: string, path: string, fields: object) =>
+      (await api(method, path, { task: { ...task(), table_migrate_rule, ...fields } })).text;
+
+    const misplaced = { task_mode: "incremental", source_config: { source_conf: [{ ...one, "binlog-name": "bin.000001" }] } };
+    const first = await send("POST", "/tasks", misplaced);
+    expect(first).toContain("code=26156");
+    expect(first).toContain("unknown fields were ignored: /task/source_config/source_conf/0/binlog-name");
+    expect(await send("PUT", "/tasks/oat", { source_config: { source_conf: [one, two] } })).toContain("cannot add source oa-2");
+    expect(await send("POST", "/tasks", { name: "twin", source_config: { source_conf: [one, two] } })).toContain("code=26120");
+    expect(await send("PUT", "/tasks/twin", { name: "twin" })).toContain("source oa-2 stays in the task");
+
+    const shown = (await api("GET", "/tasks/oat?with_status=true")).body;
+    expect((await api("PUT", "/tasks/oat", { task: shown })).body).toMatchObject({ check_result: expect.not.stringContaining("unknown") });
+    for (const path of ["/tasks/oat", "/tasks/twin", "/sources/oa-1", "/sources/oa-2"])
+      expect((await api("DELETE", path)).status).toBe(204);
   });
 
   test.each([

@@ -152,7 +152,13 @@ expression-filter: {e: {schema: shop, table: t, insert-value-expr: a = 1}}
     } as unknown as MasterService;
     const call = (id: string, body: object) =>
       handlers[id]?.(
-        { params: { "task-name": "t" }, query: {}, body: body as Record<string, unknown>, signal: new AbortController().signal },
+        {
+          params: { "task-name": "t" },
+          query: {},
+          body: body as Record<string, unknown>,
+          unknownFields: [],
+          signal: new AbortController().signal,
+        },
         {
           service,
         } as unknown as ApiContext,

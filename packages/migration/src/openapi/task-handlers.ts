@@ -27,11 +27,11 @@ export const taskHandlers: Readonly<Record<string, ApiHandler>> = {
     parseTask(yaml);
     return { task: shownTask(task), task_config_file: yaml };
   },
-  createTask: async ({ body, signal }, context) => {
-    const task = body["task"] as ApiTask | undefined;
+  createTask: async (request, context) => {
+    const task = request.body["task"] as ApiTask | undefined;
     if (task === undefined) throw dmErrors.openapiCommon(["the request has no `task`"]);
-    const check = await createStopped(context, taskYaml(task), signal);
-    return { check_result: check, task: shownTask(task) };
+    const check = await createStopped(context, taskYaml(task), request.signal);
+    return { check_result: checkResult(request, check), task: shownTask(task) };
   },
   getTasks: async ({ query, signal }, context) => {
     const shown: object[] = [];
@@ -58,11 +58,12 @@ export const taskHandlers: Readonly<Record<string, ApiHandler>> = {
     if (task.name !== name) throw dmErrors.openapiCommon([`the task's name is ${name} and cannot be changed to ${task.name}`]);
     for (const { source, status } of await subtasks(context, name, [], request.signal))
       if (stagesOfRunning.has(status.stage)) throw dmErrors.updateRunning([name, source.sourceStatus?.source ?? ""]);
+    const notes = keptSources(task, taskFromYaml(before));
     const changed = taskYaml(task, before);
     const answer = await ask(context, "UpdateTask", { task: changed }, request.signal);
     const { security = null } = taskFromYaml(changed).target_config;
     return {
-      check_result: textField(answer, "checkResult"),
+      check_result: checkResult(request, textField(answer, "checkResult"), ...notes),
       task: shownTask({ ...task, target_config: { ...task.target_config, security } }),
     };
   },
@@ -82,40 +83,67 @@ export const taskHandlers: Readonly<Record<string, ApiHandler>> = {
 
 const wantedSources = (fields: Readonly<Record<string, unknown>>) => (fields["source_name_list"] ?? []) as readonly string[];
 
+const fieldsShownMax = 20;
+
+/** A misplaced field, such as a start position, would otherwise go unnoticed. */
+function checkResult({ unknownFields }: ApiRequest, ...found: readonly string[]): string {
+  const ignored = unknownFields.length === 0 ? "" : `unknown fields were ignored: ${unknownFields.slice(0, fieldsShownMax).join(", ")}`;
+  return [...found, ignored].filter((text) => text !== "").join("\n");
+}
+
+/** An update changes the subtasks that there are. Throws 49001 for a new source, and names those that it leaves out. */
+function keptSources(task: ApiTask, before: ApiTask): string[] {
+  const namesIn = (each: ApiTask) => each.source_config.source_conf.map(({ source_name }) => source_name);
+  const onlyIn = (one: ApiTask, other: ApiTask) => namesIn(one).filter((source) => !namesIn(other).includes(source));
+  const remedy = "delete the task with keep_meta=true, and create it again";
+  const [added] = onlyIn(task, before);
+  if (added !== undefined) throw dmErrors.openapiCommon([`an update cannot add source ${added}; ${remedy}`]);
+  return onlyIn(before, task).map((source) => `source ${source} stays in the task as it was; to remove it, ${remedy}`);
+}
+
 /** Creates the task without letting it run. */
 async function createStopped(context: ApiContext, yaml: string, signal: AbortSignal): Promise<string> {
   return textField(await ask(context, "StartTask", { task: yaml, createOnly: true }, signal), "checkResult");
 }
 
-/** The answer has a body only if the prechecks ran again and found something. */
+/** The answer has a body only if there is something to warn of. */
 async function startTask(request: ApiRequest, context: ApiContext): Promise<object | undefined> {
   const name = param(request, "task-name");
   const yaml = await knownTask(context, name, request.signal);
   const sources = wantedSources(request.body);
   const startTime = textField(request.body, "start_time");
   const safeModeDuration = textField(request.body, "safe_mode_time_duration");
-  const all = (await subtasks(context, name, [], request.signal)).map(({ source }) => source.sourceStatus?.source ?? "");
+  const present = await subtasks(context, name, [], request.signal);
+  const all = present.map(({ source }) => source.sourceStatus?.source ?? "");
   const disabled = await disabledSources(context, sources.length === 0 ? all : sources, request.signal);
   if (disabled.length > 0) throw dmErrors.taskCannotStart([name, `source: ${disabled.join(",")} is not enabled`]);
   const removeMeta = request.body["remove_meta"] === true;
   if (startTime === "" && safeModeDuration === "" && !removeMeta) {
     await ask(context, "OperateTask", { op: "Resume", name, sources }, request.signal);
-    return undefined;
+    const isCopyOnly = ["full", "dump", "load"].includes(taskFromYaml(yaml).task_mode);
+    const finished = all.filter(
+      (source, at) => present[at]?.status.stage === "Finished" && (sources.length === 0 || sources.includes(source)),
+    );
+    return startAnswer(request, ...(isCopyOnly ? finished : []).map((source) => dmErrors.copyFinished([source]).message));
   }
   // Another start point, or an empty one: the task is made again from its own configuration, and what does not start is kept as stopped.
-  const present = await subtasks(context, name, [], request.signal);
   if (present.some(({ status }) => stagesOfRunning.has(status.stage)))
     throw dmErrors.openapiCommon([`task ${name} have running subtasks, please stop them first`]);
   await ask(context, "OperateTask", { op: "Delete", name }, request.signal);
   try {
     const answer = await ask(context, "StartTask", { task: yaml, sources, removeMeta, startTime, safeModeDuration }, request.signal);
     const found = textField(answer, "checkResult");
-    return found.startsWith(checkHead) ? { check_result: found } : undefined;
+    return startAnswer(request, found.startsWith(checkHead) ? found : "");
   } finally {
     const left = (await taskYamls(context, request.signal)).get(name);
     const leftCount = left === undefined ? 0 : taskFromYaml(left).source_config.source_conf.length;
     if (leftCount < all.length) await createStopped(context, yaml, request.signal);
   }
+}
+
+function startAnswer(request: ApiRequest, ...found: readonly string[]): object | undefined {
+  const text = checkResult(request, ...found);
+  return text === "" ? undefined : { check_result: text };
 }
 
 async function deleteTask(request: ApiRequest, context: ApiContext): Promise<undefined> {

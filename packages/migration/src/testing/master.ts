@@ -1,12 +1,19 @@
-/** A master of this process for tests: embedded metadata, no pre-check, nothing to clean in targets. */
+/** A master of this process for tests: embedded metadata, and by default no pre-check and nothing to clean in targets. */
 import { join } from "node:path";
 import type { World } from "@skein/base";
 import { launchMaster } from "../config/process-config.ts";
 import { type Master, startMaster } from "../master/dm-master.ts";
+import type { MasterParts } from "../master/service-context.ts";
 
 export async function startTestMaster(
   world: World,
-  options: { readonly name: string; readonly folder: string; readonly address: string; readonly flags?: readonly string[] },
+  options: {
+    readonly name: string;
+    readonly folder: string;
+    readonly address: string;
+    readonly flags?: readonly string[];
+    readonly parts?: Partial<MasterParts>;
+  },
 ): Promise<Master> {
   const { name, folder, address, flags = [] } = options;
   const launched = launchMaster(["-name", name, "-master-addr", address, "-data-dir", join(folder, name), ...flags], {
@@ -17,6 +24,6 @@ export async function startTestMaster(
   return await startMaster(world, {
     config: launched.config,
     versionText: "v\n",
-    parts: { checkTask: async () => ({ passed: true, text: "pre-check is passed. " }), removeMeta: async () => {} },
+    parts: { checkTask: async () => ({ passed: true, text: "pre-check is passed. " }), removeMeta: async () => {}, ...options.parts },
   });
 }

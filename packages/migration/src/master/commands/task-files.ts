@@ -16,7 +16,7 @@ import { recordOrigins } from "../record-origins.ts";
 import { refuseCutOver } from "../refuse-cut-over.ts";
 import { answering, checkedDuration, checkedStartTime, latched, list, taskError, text } from "../request.ts";
 import type { MasterService, ServiceContext } from "../service-context.ts";
-import { chosen, sourcesOf, startedSubtasks } from "../stored-configs.ts";
+import { chosen, clusterSubtasks, sourcesOf } from "../stored-configs.ts";
 import type { WorkerQuestions } from "../worker-questions.ts";
 
 export function taskFileCommands(
@@ -36,6 +36,7 @@ export function taskFileCommands(
     const sources = new Set([...ready.map(({ sourceId }) => sourceId), ...sourcesOfTask(leader.state, first.name)]);
     await expectSources(context.world, first, [...sources], signal);
   };
+  const subtasksIn = (leader: Leader) => clusterSubtasks(leader.state, (password) => cipher.decrypt(password));
   const latches = new Set<string>();
 
   return {
@@ -61,7 +62,7 @@ export function taskFileCommands(
             warnCount: 10,
             startTime,
             removesMeta,
-            started: startedSubtasks(leader.state),
+            ...subtasksIn(leader),
             signal,
           });
           if (!check.passed) return { result: false, msg: "", sources: [], checkResult: check.text };
@@ -112,7 +113,7 @@ export function taskFileCommands(
           errorCount: 10,
           warnCount: 10,
           startTime: "",
-          started: startedSubtasks(leader.state),
+          ...subtasksIn(leader),
           signal,
         });
         if (!check.passed) return { result: false, msg: "", sources: [], checkResult: check.text };
@@ -157,7 +158,7 @@ export function taskFileCommands(
           errorCount: count("errCnt"),
           warnCount: count("warnCnt"),
           startTime: checkedStartTime(request),
-          started: startedSubtasks(leader.state),
+          ...subtasksIn(leader),
           signal,
         });
         // It still passes, since the file may be meant for `update-task`.
