@@ -119,6 +119,7 @@ export {
   type DdlDialect,
   defaultCollation,
   encodingOf,
+  isNoPad,
   mapCharset,
   mapCollation,
 } from "./ddl/core/collations.ts";

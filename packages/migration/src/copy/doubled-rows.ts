@@ -1,5 +1,5 @@
 /** A table without transactions keeps the rows of an interrupted write. Without a key, the next try adds them again. */
-import { quoteTable, type TableDefinition } from "@skein/mysql";
+import { quoteTable, type ServerFlavor, type TableDefinition } from "@skein/mysql";
 import { dmErrors } from "../errors.ts";
 import type { Route } from "../filter/core/router.ts";
 import { storeWarning } from "../target/row-warning-store.ts";
@@ -12,8 +12,8 @@ import type { DumpFolder } from "./dump-folder.ts";
 import { targetName } from "./structures.ts";
 
 /** `there` is the target's table. */
-export const mayDoubleRows = (there: TableDefinition): boolean =>
-  tableKind(there) === "table" && lacksTransactions(there) && chunkKey(there) === null;
+export const mayDoubleRows = (there: TableDefinition, flavor: ServerFlavor): boolean =>
+  tableKind(there) === "table" && lacksTransactions(there) && chunkKey(there, flavor) === null;
 
 /** `accountsFor`: whether the task had that many rows to write. */
 export async function warnOfDoubledRows(

@@ -274,7 +274,8 @@ class LoadUnit implements Unit {
     for (const shards of byTarget.values()) {
       const { route, place } = shards[0] as LoadedTable;
       await finishFullText(target, place, shards.length > 1, signal);
-      if (!mayDoubleRows(place.definition) || (await store.otherSources(route.schema, route.table, signal)).length > 0) continue;
+      if (!mayDoubleRows(place.definition, target.flavor) || (await store.otherSources(route.schema, route.table, signal)).length > 0)
+        continue;
       const own = this.#files.filter((file) => shards.some(({ schema, table }) => schema === file.schema && table === file.table));
       const written = own.reduce((sum, { writtenRows }) => sum + writtenRows, 0);
       const accountsFor = async (count: number) => count <= written || count <= (await countDumpedRows(folder, own, signal));

@@ -57,7 +57,7 @@ export async function planSnapshots(
     for (const key of source.definition.foreignKeys)
       run.referenced.add(referenceKey(key.referencedSchema ?? table.schema, key.referencedTable, key.referencedColumns[0]));
     const isLocked = consistency !== "none" && lacksTransactions(source.definition);
-    const own = factsOf(table, source, keysMatter);
+    const own = factsOf(table, source, run.flavor, keysMatter);
     const cannotReplay = async () =>
       (isUnread(table) && isLoggedInPart(source.definition, rowImage)) || (await replayMayGoWrong(run, table, source, connection, signal));
     const isAlone = own.isAlone || (consistency === null && (await cannotReplay()));
@@ -175,7 +175,12 @@ function isUnread({ row, state }: CopyTable): boolean {
   return state.kind !== "finished" && !(row.state === "copying" && row.high === null);
 }
 
-function factsOf({ schema, table, bytesEstimate, row }: CopyTable, { definition }: SourceDefinition, keysMatter: boolean): TableFacts {
+function factsOf(
+  { schema, table, bytesEstimate, row }: CopyTable,
+  { definition }: SourceDefinition,
+  flavor: CopyRun["flavor"],
+  keysMatter: boolean,
+): TableFacts {
   const carries = (action: string | undefined) => /^(?:CASCADE|SET NULL|SET DEFAULT)$/i.test(action ?? "");
   // A key that was dropped after the table was read has cascaded until then.
   const keys = keysMatter
@@ -187,7 +192,7 @@ function factsOf({ schema, table, bytesEstimate, row }: CopyTable, { definition 
     schema,
     table,
     bytes: bytesEstimate,
-    isAlone: needsOneMoment(definition, chunkKey(definition) !== null),
+    isAlone: needsOneMoment(definition, chunkKey(definition, flavor) !== null),
     carriedFrom: keys.map(({ referencedSchema, referencedTable }) => ({ schema: referencedSchema ?? schema, table: referencedTable })),
   };
 }

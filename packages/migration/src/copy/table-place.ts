@@ -37,7 +37,12 @@ export async function finishTable(run: CopyRun, table: CopyTable, high: Position
   const options = { isOurs: isTargetOurs, nextNumber: nextNumberOf(create) };
   if (definition !== null) await finishTargetTable(run.target, definition, table.route, options, signal);
   await finishSharedFullText(run, table, signal);
-  if (table.place != null && mayDoubleRows(table.place.definition) && table.row.hadRows !== true && !(await isMerged(run, table, signal)))
+  if (
+    table.place != null &&
+    mayDoubleRows(table.place.definition, run.target.flavor) &&
+    table.row.hadRows !== true &&
+    !(await isMerged(run, table, signal))
+  )
     await warnOfDoubledRows(run, table.route, async (count) => count <= table.rows, signal);
   await saveRow(run, table, { state: "finished", high });
   move(table, { kind: "finish" });

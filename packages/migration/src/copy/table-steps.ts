@@ -33,7 +33,7 @@ export async function beginTable(run: CopyRun, table: CopyTable, link: SourceLin
     before = after;
   }
   if (before === null) return await markGone(run, table, low, signal);
-  const key = chunkKey(before.definition);
+  const key = chunkKey(before.definition, run.flavor);
   if (table.kind !== "table") return await copyOther(run, table, before, low, connection, signal);
   // It was changed since the snapshots were planned.
   if (key === null || needsOneMoment(before.definition, true)) return move(table, { kind: "park" });
@@ -49,7 +49,7 @@ export async function beginTable(run: CopyRun, table: CopyTable, link: SourceLin
 async function continueOrClear(run: CopyRun, table: CopyTable, source: SourceDefinition | null, signal: AbortSignal): Promise<boolean> {
   table.readIn = null;
   if (table.row.state === "copying" && source !== null) {
-    const key = chunkKey(source.definition);
+    const key = chunkKey(source.definition, run.flavor);
     const isSame = JSON.stringify(source.definition) === JSON.stringify(table.row.definition);
     // With a high watermark it needed a snapshot, which is lost.
     if (isSame && key !== null && table.row.high === null) {
@@ -134,7 +134,7 @@ export async function beginInSnapshot(
   });
   if (!isOptional && !snapshot.isLocked && !(await holdUnchanged(table, snapshot, reader, link, signal)))
     return move(table, { kind: "break" });
-  const key = chunkKey(definition);
+  const key = chunkKey(definition, run.flavor);
   if (key === null) return await copyWhole(run, table, place, reader, signal);
   table.reading = planReading(run, table, text, key, place);
   move(table, { kind: "readInChunks", left: remainingStretches([]) });

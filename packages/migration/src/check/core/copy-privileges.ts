@@ -36,7 +36,8 @@ export function lackingForCopy(
   if (flavor === "mysql" && !mayFlush && !grants.has("PROCESS")) lacking.push("lack of PROCESS global (*.*) privilege; ");
   if (consistency === "none") return lacking;
 
-  const ofOneMoment = consistency === null ? tables.filter(({ definition }) => needsSnapshot(definition, logsCascades, rowImage)) : tables;
+  const ofOneMoment =
+    consistency === null ? tables.filter(({ definition }) => needsSnapshot(definition, flavor, logsCascades, rowImage)) : tables;
   const schemas = [...new Set(ofOneMoment.map(({ schema }) => schema))].filter((schema) => !grants.has("LOCK TABLES", schema));
   // MariaDB reports the positions of snapshots, and can do without a lock.
   const doesWithoutLock = flavor === "mariadb" && (consistency === null || consistency === "auto");
@@ -52,11 +53,13 @@ export function lackingForCopy(
   return lacking;
 }
 
-function needsSnapshot(definition: TableDefinition | null, logsCascades: boolean, rowImage: string): boolean {
+function needsSnapshot(definition: TableDefinition | null, flavor: ServerFlavor, logsCascades: boolean, rowImage: string): boolean {
   if (definition === null) return false;
   const carries = (action: string | undefined) => /^(?:CASCADE|SET NULL|SET DEFAULT)$/i.test(action ?? "");
   const isJoined = definition.foreignKeys.some(({ onDelete, onUpdate }) => carries(onDelete) || carries(onUpdate));
-  return (isJoined && !logsCascades) || isLoggedInPart(definition, rowImage) || needsOneMoment(definition, chunkKey(definition) !== null);
+  return (
+    (isJoined && !logsCascades) || isLoggedInPart(definition, rowImage) || needsOneMoment(definition, chunkKey(definition, flavor) !== null)
+  );
 }
 
 const listed = (names: readonly string[]) => `${names.slice(0, namesMax).join(", ")}${names.length > namesMax ? ", …" : ""}`;

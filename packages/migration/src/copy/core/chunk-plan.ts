@@ -14,8 +14,10 @@ import {
   type IndexDefinition,
   isBytesType,
   isIntegerType,
+  isNoPad,
   isSizedType,
   quoteIdentifier,
+  type ServerFlavor,
   type TableDefinition,
   type TypeName,
   typeFacts,
@@ -52,16 +54,16 @@ function isOrdered({ type: { name } }: ColumnDefinition): boolean {
 }
 
 /** MariaDB sorts a CHAR with a NO PAD collation with its padding and compares it without, so ranges of it miss rows. */
-const suitsRanges = (column: ColumnDefinition | undefined) =>
-  column?.nullable === false && !(column.type.name === "char" && column.type.collation?.includes("_nopad_") === true);
+const suitsRanges = (column: ColumnDefinition | undefined, flavor: ServerFlavor) =>
+  column?.nullable === false && !(flavor === "mariadb" && column.type.name === "char" && isNoPad(column.type.collation ?? ""));
 
 /** The primary key, else the first unique key without NULL; null when there is none: rows cannot be told apart. */
-export function chunkKey(table: TableDefinition): ChunkKey | null {
+export function chunkKey(table: TableDefinition, flavor: ServerFlavor): ChunkKey | null {
   const column = (name: string | null) => table.columns.find((one) => one.name.toLowerCase() === name?.toLowerCase());
   const isUsable = (index: IndexDefinition) =>
     index.invisible !== true &&
     (index.kind === "primary" || index.kind === "unique") &&
-    index.parts.every((part) => part.column !== null && part.prefixLength === undefined && suitsRanges(column(part.column)));
+    index.parts.every((part) => part.column !== null && part.prefixLength === undefined && suitsRanges(column(part.column), flavor));
   const index = table.indexes.find((one) => one.kind === "primary" && isUsable(one)) ?? table.indexes.find(isUsable);
   if (index === undefined) return null;
   const columns: ColumnDefinition[] = [];

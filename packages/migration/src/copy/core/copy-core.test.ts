@@ -113,16 +113,25 @@ describe("columns", () => {
 
 describe("chunks", () => {
   test("the chunk key is the primary key or a NOT NULL unique key, up to its first unusable column", () => {
-    expect(chunkKey(table("`a` char(9) COLLATE utf8mb4_unicode_nopad_ci NOT NULL, PRIMARY KEY (`a`)"))).toBeNull();
-    expect(chunkKey(table("`a` int(11) NOT NULL, `b` int(11) NOT NULL, UNIQUE KEY `u` (`b`), PRIMARY KEY (`a`)"))?.index).toBe("PRIMARY");
-    expect(chunkKey(table("`a` int(11) DEFAULT NULL, `b` int(11) NOT NULL, UNIQUE KEY `n` (`a`), UNIQUE KEY `u` (`b`)"))?.index).toBe("u");
-    expect(chunkKey(table("`a` int(11) DEFAULT NULL, UNIQUE KEY `n` (`a`)"))).toBeNull();
-    const mixed = chunkKey(table("`a` int(11) NOT NULL, `e` enum('x') NOT NULL, `b` int(11) NOT NULL, PRIMARY KEY (`a`,`e`,`b`)"));
+    expect(chunkKey(table("`a` char(9) COLLATE utf8mb4_unicode_nopad_ci NOT NULL, PRIMARY KEY (`a`)"), "mariadb")).toBeNull();
+    const restored = table("`a` char(9) COLLATE utf8mb4_0900_ai_ci NOT NULL, PRIMARY KEY (`a`)");
+    expect([chunkKey(restored, "mariadb"), chunkKey(restored, "mysql")?.index]).toEqual([null, "PRIMARY"]);
+    expect(chunkKey(table("`a` int(11) NOT NULL, `b` int(11) NOT NULL, UNIQUE KEY `u` (`b`), PRIMARY KEY (`a`)"), "mariadb")?.index).toBe(
+      "PRIMARY",
+    );
+    expect(
+      chunkKey(table("`a` int(11) DEFAULT NULL, `b` int(11) NOT NULL, UNIQUE KEY `n` (`a`), UNIQUE KEY `u` (`b`)"), "mariadb")?.index,
+    ).toBe("u");
+    expect(chunkKey(table("`a` int(11) DEFAULT NULL, UNIQUE KEY `n` (`a`)"), "mariadb")).toBeNull();
+    const mixed = chunkKey(
+      table("`a` int(11) NOT NULL, `e` enum('x') NOT NULL, `b` int(11) NOT NULL, PRIMARY KEY (`a`,`e`,`b`)"),
+      "mariadb",
+    );
     expect(mixed?.columns.map(({ name }) => name)).toEqual(["a"]);
   });
 
   test("conditions are ranges of a composite key", () => {
-    const key = chunkKey(table("`a` int(11) NOT NULL, `b` int(11) NOT NULL, PRIMARY KEY (`a`,`b`)"));
+    const key = chunkKey(table("`a` int(11) NOT NULL, `b` int(11) NOT NULL, PRIMARY KEY (`a`,`b`)"), "mariadb");
     if (key === null) throw new Error("no key");
     expect(chunkCondition(key, { lower: ["1", "2"], upper: ["3", "4"] })).toBe(
       "((`a` > 1) OR (`a` = 1 AND `b` > 2)) AND ((`a` < 3) OR (`a` = 3 AND `b` <= 4))",
@@ -134,7 +143,7 @@ describe("chunks", () => {
   });
 
   test("a dense key of one integer is cut by counting, and only that", () => {
-    const keyOf = (body: string) => chunkKey(table(body));
+    const keyOf = (body: string) => chunkKey(table(body), "mariadb");
     const whole = keyOf("`a` bigint(20) NOT NULL, PRIMARY KEY (`a`)");
     expect(whole?.isInteger).toBe(true);
     expect(keyOf("`a` int(11) NOT NULL, `b` int(11) NOT NULL, PRIMARY KEY (`a`,`b`)")?.isInteger).toBe(false);

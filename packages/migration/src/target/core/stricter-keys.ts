@@ -3,7 +3,15 @@
  * replication check this before writing.
  */
 
-import { type ColumnType, type DdlDialect, type IndexDefinition, mapCollation, type TableDefinition, typeFacts } from "@skein/mysql";
+import {
+  type ColumnType,
+  type DdlDialect,
+  type IndexDefinition,
+  isNoPad,
+  mapCollation,
+  type TableDefinition,
+  typeFacts,
+} from "@skein/mysql";
 import { computed, inputsOf, isReproducible } from "../../check/core/dependencies.ts";
 
 type Part = IndexDefinition["parts"][number];
@@ -69,7 +77,7 @@ function keepsDifferences(own: ColumnType, there: ColumnType, dialect: DdlDialec
   // Each family also has its own rules for Croatian in Unicode.
   if (from === to) return !(dialect === "mariadb" && /_0900_a/.test(to)) && !/^u\w+_croatian_ci$/.test(to);
   // 'a' and 'a ' are one value where texts are padded.
-  if (isPadded(to) && !isPadded(from)) return false;
+  if (!isNoPad(to) && isNoPad(from)) return false;
   // Even the nearest collation of another family treats some texts as equal that the source's does not.
   if (to !== "binary" && !to.endsWith("_bin")) return false;
   return charsetOf(from) === charsetOf(to) || convertsOneToOne.test(charsetOf(from));
@@ -83,8 +91,4 @@ const charsetOf = (collation: string) => collation.replace(/_.*/, "");
 /** The normalised collation; null for types that have none. */
 function collationOf({ name, collation }: ColumnType): string | null {
   return typeFacts[name].family === "text" ? (collation?.toLowerCase().replace(/^utf8_/, "utf8mb3_") ?? null) : null;
-}
-
-function isPadded(collation: string): boolean {
-  return collation !== "binary" && !/_0900_|_nopad_/.test(collation);
 }

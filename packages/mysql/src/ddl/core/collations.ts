@@ -213,3 +213,8 @@ export function mapCollation(collation: string, dialect: DdlDialect, known?: Rea
   if (mapped === name) return { name: collation };
   return { name: mapped, note: `collation ${name} becomes ${mapped}` };
 }
+
+/** Whether a comparison counts trailing spaces. MariaDB knows MySQL's `0900` names too. */
+export function isNoPad(collation: string): boolean {
+  return collation === "binary" || /_0900_|_nopad_/.test(collation);
+}

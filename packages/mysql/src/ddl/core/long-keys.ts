@@ -3,7 +3,7 @@ import { quoteIdentifier } from "../../core/quote.ts";
 import type { ColumnDefinition, IndexPart, TableDefinition } from "../../core/table.ts";
 import { isTextOrBytesType, typeFacts } from "../../core/type-facts.ts";
 import type { IndexSpec } from "./ast.ts";
-import { charsetBytesMax } from "./collations.ts";
+import { charsetBytesMax, isNoPad } from "./collations.ts";
 import { findColumn, keyPartBytesMax } from "./table-builder.ts";
 
 /** The same object if MySQL takes the key as it is. */
@@ -52,6 +52,6 @@ function longestPrefix({ type: { name, charset } }: ColumnDefinition): number {
 
 function hashOf({ name, type: { collation } }: ColumnDefinition, { prefixLength }: IndexPart): IndexPart {
   const value = prefixLength === undefined ? quoteIdentifier(name) : `left(${quoteIdentifier(name)},${prefixLength})`;
-  const compared = typeof collation !== "string" ? value : `weight_string(${collation.includes("_nopad_") ? value : `rtrim(${value})`})`;
+  const compared = typeof collation !== "string" ? value : `weight_string(${isNoPad(collation) ? value : `rtrim(${value})`})`;
   return { column: null, expression: `unhex(sha2(${compared},256))` };
 }
