@@ -556,3 +556,19 @@ test("a new table that the source's account may not read is named until it may",
   await source.sql("GRANT SELECT ON d.* TO narrow");
   expect(await doubtsOf(config)).toEqual([]);
 });
+
+test("a database whose tables have moved to another spelling of its name is not dropped in a target that ignores letter case", async () => {
+  await using own = await startMariadb(world);
+  await using folding = await startMariadb(world, { settings: { "lower-case-table-names": "1" } });
+  await prepare(own, folding, {
+    copied: "CREATE TABLE t (id INT PRIMARY KEY); INSERT t VALUES (1)",
+    logged: "CREATE DATABASE D; RENAME TABLE t TO D.t; DROP DATABASE d",
+  });
+  const all = testSubtask(own, folding, { mode: "all" });
+  await using connection = await openSource(world, all.to, never);
+  await expect(catchUp(all, world, await loadCopyState(connection, all, "mariadb", never))).rejects.toMatchObject({
+    code: 36061,
+    message: expect.stringContaining("would drop or change `D`.`t`"),
+  });
+  expect(await folding.sql("SELECT id FROM d.t")).toEqual([{ id: "1" }]);
+});

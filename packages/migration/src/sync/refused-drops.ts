@@ -116,9 +116,10 @@ export async function refuseDropOfTwin(
   const present = (await listTables(await source(), signal)).map(({ schema, table }) => ({ schema, name: table }));
   // The source may have renamed or dropped the other table since.
   const changed = (await pending.list(signal)).flatMap(statementTables);
-  // The source may also have moved the schema's own tables to the other spelling.
+  // The source may also have created the schema's own tables again under the other spelling. One that it has moved there is tracked.
   const lost = new Set(isCertain && database !== null ? tables.seenIn(database).names : []);
-  for (const { schema = event.schema, name } of [...present, ...changed].filter((table) => !lost.has(table.name))) {
+  for (const { schema = event.schema, name } of [...present, ...changed]) {
+    if (lost.has(name) && tracker.table(schema, name) === undefined) continue;
     const route = router.route(schema, name);
     const own = database === null ? tableName(route) : route.schema;
     if (dropped.includes(own) || !dropped.some((each) => foldName(each) === foldName(own)) || !tables.isWanted(schema, name)) continue;
