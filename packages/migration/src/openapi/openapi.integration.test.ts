@@ -19,6 +19,7 @@ let database: DatabaseServer;
 let base: string;
 let address: string;
 let runsPrechecks = false;
+let closeWorker: () => Promise<void>;
 
 beforeAll(async () => {
   database = await startMariadb(world);
@@ -47,7 +48,9 @@ beforeAll(async () => {
     },
     { ...workerReaders, firstStep: async () => 0, openUnit: async () => waitingUnit() },
   );
-  cleanups.push(() => worker.close());
+  let closing: Promise<void> | undefined;
+  closeWorker = () => (closing ??= worker.close());
+  cleanups.push(closeWorker);
   // A worker is listed as offline between registering and its first keepalive.
   while (!(await api("GET", "/cluster/workers")).text.includes('"free"')) await world.clock.sleep(50);
 }, 120_000);
@@ -326,4 +329,28 @@ describe("a master's HTTP", () => {
     expect((await dmctl("start-relay", "-s", "x")).stdout).toContain("code=46008");
     expect((await dmctl("config", "master", "m1")).stdout).toContain('"result": true');
   });
+});
+
+test("a task outlasts a start that fails, and its status has a source that no worker answers for", async () => {
+  await api("POST", "/sources", { source: { ...source(), source_name: "last" } });
+  const target_config = { ...task().target_config, password: "wrong" };
+  const given = {
+    ...task(),
+    name: "last",
+    target_config,
+    table_migrate_rule: [],
+    source_config: { source_conf: [{ source_name: "last" }] },
+  };
+  expect((await api("POST", "/tasks", { task: given })).status).toBe(201);
+  runsPrechecks = true;
+  const start = async () => (await api("POST", "/tasks/last/start", { safe_mode_time_duration: "1s" })).body;
+  expect(await start()).toMatchObject({ error_code: 10001 });
+  await expect.poll(() => api("GET", "/tasks/last/status"), { timeout: 30_000 }).toMatchObject({ body: { data: [{ stage: "Stopped" }] } });
+
+  await closeWorker();
+  expect((await api("GET", "/tasks/last/status")).body).toMatchObject({
+    data: [{ source_name: "last", stage: "InvalidStage", error_msg: expect.stringContaining("code=380") }],
+  });
+  expect(await start()).toMatchObject({ error_code: 38058 });
+  expect((await api("GET", "/tasks/last")).status).toBe(200);
 });

@@ -30,8 +30,8 @@ export const taskHandlers: Readonly<Record<string, ApiHandler>> = {
   createTask: async (request, context) => {
     const task = request.body["task"] as ApiTask | undefined;
     if (task === undefined) throw dmErrors.openapiCommon(["the request has no `task`"]);
-    const check = await createStopped(context, taskYaml(task), request.signal);
-    return { check_result: checkResult(request, check), task: shownTask(task) };
+    const answer = await ask(context, "StartTask", { task: taskYaml(task), createOnly: true }, request.signal);
+    return { check_result: checkResult(request, textField(answer, "checkResult")), task: shownTask(task) };
   },
   getTasks: async ({ query, signal }, context) => {
     const shown: object[] = [];
@@ -101,11 +101,6 @@ function keptSources(task: ApiTask, before: ApiTask): string[] {
   return onlyIn(before, task).map((source) => `source ${source} stays in the task as it was; to remove it, ${remedy}`);
 }
 
-/** Creates the task without letting it run. */
-async function createStopped(context: ApiContext, yaml: string, signal: AbortSignal): Promise<string> {
-  return textField(await ask(context, "StartTask", { task: yaml, createOnly: true }, signal), "checkResult");
-}
-
 /** The answer has a body only if there is something to warn of. */
 async function startTask(request: ApiRequest, context: ApiContext): Promise<object | undefined> {
   const name = param(request, "task-name");
@@ -129,16 +124,25 @@ async function startTask(request: ApiRequest, context: ApiContext): Promise<obje
   // Another start point, or an empty one: the task is made again from its own configuration, and what does not start is kept as stopped.
   if (present.some(({ status }) => stagesOfRunning.has(status.stage)))
     throw dmErrors.openapiCommon([`task ${name} have running subtasks, please stop them first`]);
-  await ask(context, "OperateTask", { op: "Delete", name }, request.signal);
+  const [silent] = present.filter(({ source }) => !source.result);
+  if (silent !== undefined) throw dmErrors.taskCannotStart([name, `no worker answers for source ${silent.source.sourceStatus?.source}`]);
   try {
+    await ask(context, "OperateTask", { op: "Delete", name }, request.signal);
     const answer = await ask(context, "StartTask", { task: yaml, sources, removeMeta, startTime, safeModeDuration }, request.signal);
     const found = textField(answer, "checkResult");
     return startAnswer(request, found.startsWith(checkHead) ? found : "");
   } finally {
-    const left = (await taskYamls(context, request.signal)).get(name);
-    const leftCount = left === undefined ? 0 : taskFromYaml(left).source_config.source_conf.length;
-    if (leftCount < all.length) await createStopped(context, yaml, request.signal);
+    await restore(context, yaml);
   }
+}
+
+/** Brings back the subtasks that are gone, also if the client has hung up or the prechecks would fail. */
+async function restore(context: ApiContext, yaml: string): Promise<void> {
+  using limit = timeLimit(context.world.clock, 60_000, []);
+  const sourceCount = (text: string | undefined) => (text === undefined ? 0 : taskFromYaml(text).source_config.source_conf.length);
+  const left = (await taskYamls(context, limit.signal)).get(taskFromYaml(yaml).name);
+  if (sourceCount(left) < sourceCount(yaml))
+    await ask(context, "StartTask", { task: yaml, createOnly: true, isRestored: true }, limit.signal);
 }
 
 function startAnswer(request: ApiRequest, ...found: readonly string[]): object | undefined {

@@ -7,11 +7,15 @@ export interface Subtask {
   readonly status: SubTaskStatusMessage;
 }
 
+/** One for each source. That of a source whose worker does not tell has `InvalidStage`, or the task would look complete without it. */
 export async function subtasks(context: ApiContext, name: string, sources: readonly string[], signal: AbortSignal): Promise<Subtask[]> {
   const answer = (await ask(context, "QueryStatus", { name, sources }, signal)) as unknown as QueryStatusListMessage;
-  return answer.sources.flatMap((source) =>
-    source.subTaskStatus.filter((each) => each.name === name).map((status) => ({ source, status })),
-  );
+  const unknown = { name, stage: "InvalidStage", unit: "InvalidUnit", unresolvedDDLLockID: "" } as const;
+  return answer.sources.flatMap((source) => {
+    const status = source.subTaskStatus.find((each) => each.name === name);
+    // A source that was asked for by name need not be one of the task's.
+    return status === undefined && source.result && sources.length > 0 ? [] : { source, status: status ?? unknown };
+  });
 }
 
 function apiGroup({ target, DDLs = [], firstLocation = "", synced = [], unsynced = [] }: Readonly<Record<string, unknown>>): object {
@@ -23,7 +27,8 @@ export function apiStatus({ source, status }: Subtask): object {
   const words = (fields: Readonly<Record<string, unknown>>, name: string) => (fields[name] as string | undefined) ?? "";
   const orNull = (value: unknown) => (Array.isArray(value) && value.length > 0 ? (value as readonly unknown[]) : null);
   const { dump, load, sync, warnings } = status;
-  const errors = status.result?.errors ?? [];
+  const errors = (status.result?.errors ?? []).map((each) => `${each.Message}${each.RawCause === "" ? "" : `: ${each.RawCause}`}`);
+  if (!source.result) errors.push(source.msg);
   return {
     name: status.name,
     source_name: source.sourceStatus?.source ?? "",
@@ -31,9 +36,7 @@ export function apiStatus({ source, status }: Subtask): object {
     stage: status.stage,
     unit: status.unit,
     unresolved_ddl_lock_id: status.unresolvedDDLLockID ?? "",
-    ...(errors.length === 0
-      ? {}
-      : { error_msg: errors.map((each) => `${each.Message}${each.RawCause === "" ? "" : `: ${each.RawCause}`}`).join("; ") }),
+    ...(errors.length === 0 ? {} : { error_msg: errors.join("; ") }),
     ...(warnings === undefined
       ? {}
       : {

@@ -55,9 +55,11 @@ export function taskFileCommands(
             (source): CommonWorkerResponse => ({ result: false, msg: "source not found in task's config", source, worker: "" }),
           );
           if (subtasks.length === 0) return { result: true, msg: "", sources: failures, checkResult: "" };
+          // Only the OpenAPI's handlers can set it, for a task that was there a moment ago. It must come back although a server is down.
+          const isRestored = request["isRestored"] === true;
           const removesMeta = request["removeMeta"] === true || task.shape["remove-meta"];
           if (request["isImport"] === true && !removesMeta) await refuseCutOver(context.world, clear, signal);
-          const check = await parts.checkTask(clear, {
+          const check = await parts.checkTask(isRestored ? [] : clear, {
             errorCount: 10,
             warnCount: 10,
             startTime,
@@ -75,7 +77,9 @@ export function taskFileCommands(
             }
             for (const subtask of clear.slice(0, 1)) await parts.removeMeta(subtask, signal);
           }
-          await expectShards(leader, ready, signal);
+          await expectShards(leader, ready, signal).catch((error: unknown) => {
+            if (!isRestored) throw error;
+          });
           const fresh = subtasks.filter((each) => leader.state.subtasks.get(each.sourceId)?.has(task.name) !== true);
           const starting = clear.filter((each) => fresh.some(({ sourceId }) => sourceId === each.sourceId));
           if (startTime === "" && request["createOnly"] !== true) await recordOrigins(context, starting, signal);
