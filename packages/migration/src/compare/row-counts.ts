@@ -64,7 +64,8 @@ async function countOnce(
   return Math.abs(source - target) > changed ? { source, target } : null;
 }
 
-async function rowsIn(servers: Servers, sides: readonly Side[], signal: AbortSignal): Promise<number | null> {
+/** Null if that takes too long. */
+export async function rowsIn(servers: Servers, sides: readonly Side[], signal: AbortSignal): Promise<number | null> {
   const select = `/*M! SET STATEMENT max_statement_time = ${countSecondsMax} FOR */ SELECT /*+ MAX_EXECUTION_TIME(${countSecondsMax * 1000}) */`;
   let count = 0;
   try {

@@ -45,6 +45,16 @@ test("the first and last rows of a large table are compared", async () => {
   expect(await findings()).toEqual([expect.stringContaining("(2 found)")]);
 });
 
+test("rows that are missing in the middle of a large table are found by their count", async () => {
+  const create = "CREATE TABLE t (id INT PRIMARY KEY)";
+  const rows = Array.from({ length: 50_000 }, (_, id) => `(${id})`).join();
+  await fill(
+    `${create}; INSERT t VALUES ${rows}`,
+    `${create}; CREATE TRIGGER g BEFORE INSERT ON t FOR EACH ROW SET NEW.id = NEW.id - (NEW.id = 30000)`,
+  );
+  expect(await findings()).toEqual([expect.stringContaining("50000 rows in the source, and 49999 in the target")]);
+});
+
 test("values of every type and rows that were there before are no difference", async () => {
   await fill(`${everyType} CREATE TABLE t SELECT 1 a`, "CREATE TABLE t SELECT 1 a UNION SELECT 2");
   expect(await findings()).toEqual([]);

@@ -6,12 +6,13 @@
 import { type CodedError, timeLimit } from "@skein/base";
 import { type Connection, currentPosition, formatPosition, quoteTable } from "@skein/mysql";
 import { readCatalog } from "../compare/catalog.ts";
-import { canBeSampled } from "../compare/core/compared-table.ts";
+import { type ComparedTable, canBeSampled } from "../compare/core/compared-table.ts";
 import { describeDifference } from "../compare/core/rows.ts";
 import { SampleWindow } from "../compare/core/sample-window.ts";
 import { scopeOfTask } from "../compare/core/scope.ts";
 import { isSmall, RowComparer } from "../compare/row-comparer.ts";
-import { createServers } from "../compare/servers.ts";
+import { rowsIn } from "../compare/row-counts.ts";
+import { createServers, type Servers } from "../compare/servers.ts";
 import { dmErrors, isServerFault } from "../errors.ts";
 import type { CopyRun, CopyTable } from "./copy-run.ts";
 import { unloggedWrites } from "./unlogged-writes.ts";
@@ -21,7 +22,7 @@ const samplingMsMax = 10_000;
 
 export async function sampleWarnings(run: CopyRun, source: Connection, signal: AbortSignal): Promise<CodedError[]> {
   const { world, config, tables } = run;
-  if (config.syncer.compareRows === false || (await unloggedWrites(source, config, tables, signal)) !== "never") return [];
+  if (config.syncer.compareRows === false || (await unloggedWrites(source, tables, signal)) !== "never") return [];
   const position = async () => formatPosition(await currentPosition(source, signal));
   const before = await position();
   const unchanged = tables.filter(({ kind, row }) => kind === "table" && row.low !== null && formatPosition(row.low) === before);
@@ -56,9 +57,23 @@ async function* differingTables(
   for (const { id, table } of await readCatalog({ servers, scopes: [scope], keysOnly: false }, new Map(), signal)) {
     if (table === null) continue;
     const sample = (await isSmall(servers, table, signal)) ? undefined : new SampleWindow();
-    if (sample !== undefined && !canBeSampled(table)) continue;
+    const missing = sample === undefined ? null : await missingRows(servers, id, table, signal);
+    if (missing !== null) yield missing;
+    if (missing !== null || (sample !== undefined && !canBeSampled(table))) continue;
     // Rows that only the target has are from other sources, or were there before.
     const { differences } = await comparer.scan(table, signal, { sample, counts: ({ source }) => source.length > 0 });
     if (differences[0] !== undefined) yield dmErrors.copiedRowsDiffer([id, differences.length, describeDifference(table, differences[0])]);
   }
+}
+
+/** A sample would pass over a range that the source has answered wrongly. */
+async function missingRows(servers: Servers, id: string, table: ComparedTable, signal: AbortSignal): Promise<CodedError | null> {
+  const target = await rowsIn(servers, [table.target], signal);
+  const source = target === null ? null : await rowsIn(servers, table.sources, signal);
+  if (source === null || target === null || source <= target) return null;
+  return dmErrors.copiedRowsDiffer([
+    id,
+    source - target,
+    `those that its count lacks: ${source} rows in the source, and ${target} in the target`,
+  ]);
 }

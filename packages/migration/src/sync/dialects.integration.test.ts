@@ -1,7 +1,7 @@
 /** Statements that the source and the target both accept, but would interpret differently. */
 
 import { type DatabaseServer, startMariadb, startMysql } from "@skein/servers";
-import { afterAll, beforeAll, describe, expect, test } from "vitest";
+import { afterAll, beforeAll, describe, expect, onTestFinished, test } from "vitest";
 import { checkTask } from "../check/check-task.ts";
 import { createCopyUnit } from "../copy/copy-unit.ts";
 import { asCodedError } from "../errors.ts";
@@ -379,6 +379,19 @@ describe("values that MySQL changes when it copies a table", () => {
     await mysql8.sql(`USE mysql; INSERT INTO time_zone VALUES (1, 'N'); INSERT INTO time_zone_name VALUES ('Europe/Berlin', 1);
       INSERT INTO time_zone_transition_type VALUES (1, 0, 3600, 0, 'CET'), (1, 1, 7200, 1, 'CEST');
       INSERT INTO time_zone_transition VALUES (1, 1585443600, 1), (1, 1603587600, 0)`);
+  });
+
+  test("a large table without a key is in doubt within the family too, if the source's zone has summer time", async () => {
+    const copied = `SET cte_max_recursion_depth = 1000000; CREATE TABLE t (n INT, at TIMESTAMP NULL);
+      INSERT t WITH RECURSIVE s (n) AS (SELECT 0 UNION ALL SELECT n + 1 FROM s WHERE n < 200000) SELECT n, NULL FROM s`;
+    const history = { copied, logged: "ALTER TABLE t MODIFY n BIGINT" };
+    onTestFinished(async () => void (await mysql8.sql("SET GLOBAL time_zone = DEFAULT")));
+    await mysql8.sql("SET GLOBAL time_zone = '+01:00'");
+    expect(await warningsOf(await prepare(mysql8, mysql9, history))).toEqual([]);
+    await mysql8.sql("SET GLOBAL time_zone = 'Europe/Berlin'");
+    expect(await warningsOf(await prepare(mysql8, mysql9, history))).toMatchObject([
+      { code: 36173, detail: expect.stringContaining("summer time") },
+    ]);
   });
 
   test.each(["ALTER TABLE t MODIFY id BIGINT", "OPTIMIZE TABLE t"])("a time in the repeated hour is reported after %s", async (sql) => {

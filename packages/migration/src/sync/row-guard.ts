@@ -10,7 +10,7 @@ import type { CodedError, Logger, World } from "@skein/base";
 import { currentPosition, logOwner, type Position } from "@skein/mysql";
 import { listTables, type Pairing, readCatalog } from "../compare/catalog.ts";
 import { type LogMark, markOf } from "../compare/change-log.ts";
-import { bySourceKey, canBeSampled, nameOf } from "../compare/core/compared-table.ts";
+import { bySourceKey, type ComparedTable, canBeSampled, nameOf } from "../compare/core/compared-table.ts";
 import { describeDifference } from "../compare/core/rows.ts";
 import { SampleWindow } from "../compare/core/sample-window.ts";
 import { type Scope, scopeOfTask } from "../compare/core/scope.ts";
@@ -178,7 +178,7 @@ export class RowGuard {
       if (areIdle !== this.#options.filterEffects.areIdle) return await this.#examine(servers, pairing, marks, signal);
       if (counts !== null && marks.every((mark) => this.#options.altered.isCurrent(mark))) await this.#reportCounts(id, counts, signal);
       this.#failures.delete(id);
-      return isRebuilt && !hasParts && !isWhole && finding === "unknown" ? this.#unseen(id) : finding;
+      return isRebuilt && !hasParts && !isWhole && finding === "unknown" ? await this.#unseen(servers, id, table, signal) : finding;
     } catch (error) {
       signal.throwIfAborted();
       const failures = (this.#failures.get(id) ?? 0) + 1;
@@ -190,13 +190,15 @@ export class RowGuard {
   }
 
   /** A missed row also has its table compared whole, and brings a warning of its own. */
-  #unseen(id: string): Finding {
-    const { isOtherFamily, warnings } = this.#options;
-    if (!isOtherFamily || [comparedKey(id), surplusKey(id)].some((key) => warnings.get(key) !== null)) return "unknown";
-    return dmErrors.rowsInDoubt([
-      id,
-      "each family has rewritten them by its own rules, and the table is too large to be compared without a suitable key",
-    ]);
+  async #unseen(servers: Servers, id: string, table: ComparedTable, signal: AbortSignal): Promise<Finding> {
+    const { isOtherFamily, config, warnings } = this.#options;
+    if ([comparedKey(id), surplusKey(id)].some((key) => warnings.get(key) !== null)) return "unknown";
+    const doubt = (cause: string) =>
+      dmErrors.rowsInDoubt([id, `${cause}, and the table is too large to be compared without a suitable key`]);
+    if (isOtherFamily) return doubt("each family has rewritten them by its own rules");
+    const hasTimestamps = table.target.definition.columns.some(({ type }) => type.name === "timestamp");
+    const mayMove = config.flavor === "mysql" && hasTimestamps && (await hasSummerTime(servers, signal));
+    return mayMove ? doubt("MySQL may have moved the times of the hour that repeats when summer time ends") : "unknown";
   }
 
   async #compare(
@@ -301,4 +303,11 @@ async function lasting(live: LiveComparison, caughtUp: () => Promise<unknown>, s
 async function sourceEnd(servers: Servers, signal: AbortSignal): Promise<{ readonly end: Position; readonly owner: string }> {
   using lease = await servers.at(0).pool.acquire(signal);
   return { owner: await logOwner(lease.connection, signal), end: await currentPosition(lease.connection, signal) };
+}
+
+/** In the zone that the source's sessions begin with. Rows may date from before a country gave it up. */
+async function hasSummerTime(servers: Servers, signal: AbortSignal): Promise<boolean> {
+  const noon = (day: string) => `TIME(CONVERT_TZ('${day} 12:00', '+00:00', @@global.time_zone))`;
+  const differs = [2010, 2020, 2025].map((year) => `${noon(`${year}-01-01`)} <> ${noon(`${year}-07-01`)}`);
+  return (await servers.at(0).pool.query(`SELECT ${differs.join(" OR ")}`, signal)).rows[0]?.[0] === "1";
 }
