@@ -6,7 +6,6 @@
 import { isCodedError, timeLimit, type World } from "@skein/base";
 import {
   type Connection,
-  logStatus,
   MysqlConnectionError,
   MysqlServerError,
   openBinlogStream,
@@ -23,7 +22,7 @@ import { routedTables } from "../filter/core/table-selection.ts";
 import { nameFolding, readServerDefaults } from "../sync/server-defaults.ts";
 import { hasStartPosition } from "../sync/start-point.ts";
 import { positionAtTime } from "../sync/start-time.ts";
-import { binlogFilterOf, unloggedSchemas } from "./core/binlog-filter.ts";
+import { readBinlogFilter } from "./binlog-filter.ts";
 import { lackingForCopy } from "./core/copy-privileges.ts";
 import { type CheckProblem, type CheckReport, type CheckResult, checkHead, detailOf, passedText, reportOf } from "./core/report.ts";
 import { autoIncrementProblems, shardProblems } from "./core/structure.ts";
@@ -35,7 +34,15 @@ import { checkRowImages, readTablePairs } from "./row-image-check.ts";
 import { collidingKeys } from "./shard-keys.ts";
 import { open, readGrants, readSource, type Source, unreadableSchemas, variable } from "./source-facts.ts";
 import { structureProblems } from "./structure-check.ts";
-import { cutoverRisks, formerTaskRisks, mergeRisks, overlapRisks, presentStartRisks, skippedLogRisks } from "./target-contents.ts";
+import {
+  cutoverRisks,
+  formerTaskRisks,
+  mergeRisks,
+  overlapRisks,
+  presentStartRisks,
+  skippedLogRisks,
+  tasksOfTarget,
+} from "./target-contents.ts";
 
 export interface CheckOutcome {
   readonly passed: boolean;
@@ -417,16 +424,19 @@ async function dumpPrivilegeProblems(source: Source, signal: AbortSignal): Promi
   return problems;
 }
 
-async function binlogSchemaProblems({ subtask, connection, tables }: Source, signal: AbortSignal): Promise<readonly CheckProblem[]> {
-  const filter = binlogFilterOf(await logStatus(connection, signal));
+async function binlogSchemaProblems({ connection, tables }: Source, signal: AbortSignal): Promise<readonly CheckProblem[]> {
+  const filter = await readBinlogFilter(connection, signal);
+  if (filter === null) return [];
   const { only, without } = filter;
-  const lost = unloggedSchemas(filter, tables, subtask.caseSensitive);
+  const lost = [...new Set(tables.map(({ schema }) => schema))].filter((schema) => !filter.logs(schema));
   if (lost.length > 0) return fail(`the binlog excludes these schemas of the task: ${lost.join(", ")}`);
   if (only.length === 0 && without.length === 0) return [];
   const sessions = only.length > 0 ? `is not one of ${only.join(", ")}` : `is one of ${without.join(", ")}`;
-  return warn(
-    `the binlog omits TRUNCATE, ALTER and other schema changes of the task's tables if the session's default database ${sessions}`,
-  );
+  const joined = `if the source has \`binlog-do-db=${only.join()}\` in one line, that is one name and nothing is logged; give each database its own line`;
+  return [
+    ...warn(`the binlog omits TRUNCATE, ALTER and other schema changes of the task's tables if the session's default database ${sessions}`),
+    ...(only.length > 1 ? warn(joined) : []),
+  ];
 }
 
 function structureItems(
@@ -462,7 +472,7 @@ function structureItems(
         for (const [name, { length }] of shardMode === "" && doesSync(first.subtask) ? groups : [])
           if (length > 1)
             problems.push(...warn(`${length} tables are merged into ${name}: without \`shard-mode\`, a schema change of one affects all`));
-        const others = [...started, ...stopped];
+        const others = await tasksOfTarget(first.subtask, [...started, ...stopped], target, signal);
         const fold = nameFolding(await readServerDefaults(target, signal));
         const ofTask =
           first.subtask.mode === "dump" ? [] : sources.flatMap((source) => overlapRisks(source, others.filter(doesSync), fold));

@@ -130,8 +130,7 @@ export async function formerTaskRisks(
 /** For an `incremental` task without a start position. Nothing on record says that the target has what its tables hold by now. */
 export async function presentStartRisks(origin: Source, target: Connection, signal: AbortSignal): Promise<CodedError[]> {
   const { subtask, connection, tables } = origin;
-  for (const suffix of ["syncer_checkpoint", "copy_table"])
-    if ((await hasRowsIfTold(target, `${metaName(subtask, suffix)} WHERE id = ${quoteText(subtask.sourceId)}`, signal)) === true) return [];
+  if (await hasRecords(subtask, target, signal)) return [];
   await limitLockWaits(connection, signal);
   for (const { schema, table } of tables)
     if ((await hasRowsIfTold(connection, quoteTable(schema, table), signal)) === true) return [dmErrors.presentStart([subtask.sourceId])];
@@ -188,11 +187,25 @@ export async function begunTables({ subtask }: Source, target: Connection, signa
   return new Set(rows.map(([schema, table]) => quoteTable(schema ?? "", table ?? "")));
 }
 
+/** The other tasks that write to this one's target. One that names it differently is known by its records there. */
+export async function tasksOfTarget({ name, to }: SubtaskConfig, all: readonly SubtaskConfig[], target: Connection, signal: AbortSignal) {
+  const others: SubtaskConfig[] = [];
+  for (const other of all.filter((each) => each.name !== name))
+    if ((other.to.host === to.host && other.to.port === to.port) || (await hasRecords(other, target, signal))) others.push(other);
+  return others;
+}
+
+async function hasRecords(subtask: SubtaskConfig, target: Connection, signal: AbortSignal): Promise<boolean> {
+  const own = `WHERE id = ${quoteText(subtask.sourceId)}`;
+  for (const suffix of ["syncer_checkpoint", "copy_table"])
+    if ((await hasRowsIfTold(target, `${metaName(subtask, suffix)} ${own}`, signal)) === true) return true;
+  return false;
+}
+
 /** Tables that one of the other tasks already replicates from the same source to the same place. */
 export function overlapRisks(origin: Source, others: readonly SubtaskConfig[], fold: NameFolding): CodedError[] {
-  const { name, sourceId, to } = origin.subtask;
   return others.flatMap((other) => {
-    if (other.name === name || other.sourceId !== sourceId || other.to.host !== to.host || other.to.port !== to.port) return [];
+    if (other.sourceId !== origin.subtask.sourceId) return [];
     const { filter, router } = selectionOf(other);
     return routedTables(origin).flatMap(({ schema, table, route }) => {
       const isSame = filter.tableAllowed(schema, table) && fold(tableName(router.route(schema, table))) === fold(tableName(route));
@@ -210,11 +223,10 @@ export async function mergeRisks(
   fold: NameFolding,
   signal: AbortSignal,
 ) {
-  const { name, sourceId, to } = origin.subtask;
+  const { sourceId } = origin.subtask;
   const routed = routedTables(origin);
   const risks: CodedError[] = [];
   for (const other of others) {
-    if (other.name === name || other.to.host !== to.host || other.to.port !== to.port) continue;
     const filled = new Set((await filledTables(world, other, target, signal)).map(fold));
     const { filter } = selectionOf(other);
     const own = routed.filter(({ schema, table }) => other.sourceId !== sourceId || !filter.tableAllowed(schema, table));

@@ -45,7 +45,7 @@ export async function momentWarnings(
 ): Promise<CodedError[]> {
   const copied = tables.filter(({ kind }) => kind === "table");
   const now = await readStorage(connection, signal);
-  const isLogged = (await unloggedWrites(connection, config, copied, signal)) === "never";
+  const isLogged = (await unloggedWrites(connection, copied, signal)) === "never";
   const seesIds = before.idsOf !== null && now.idsOf !== null;
   const createdAt = new Map(present.map((table) => [quoteTable(table.schema, table.table), table.createdAt]));
   const isReplaced = (table: CopyTable) =>

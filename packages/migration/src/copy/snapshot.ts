@@ -97,7 +97,7 @@ async function open(world: World, config: SubtaskConfig, options: SnapshotOption
       return snapshot(position, false);
     }
     const mayDoWithoutLock = options.consistency === "auto" && first.flavor === "mariadb";
-    if (mayDoWithoutLock && (connections.length === 1 || (await unloggedWrites(first, config, options.tables, signal)) !== "now")) {
+    if (mayDoWithoutLock && (connections.length === 1 || (await unloggedWrites(first, options.tables, signal)) !== "now")) {
       const position = await beginTogether(connections, signal);
       if (position !== null) return snapshot(position, true);
     }

@@ -1,8 +1,7 @@
 /** Equal binlog positions mean equal rows only on a source that logs every write. */
-import { type Connection, logStatus, type Position } from "@skein/mysql";
-import { binlogFilterOf, unloggedSchemas } from "../check/core/binlog-filter.ts";
+import { type Connection, type Position } from "@skein/mysql";
+import { readBinlogFilter } from "../check/binlog-filter.ts";
 import { unloggedReplicaRole } from "../check/replicated-changes.ts";
-import type { SubtaskConfig } from "../config/subtask-config.ts";
 import { dmErrors } from "../errors.ts";
 import { bytesOf } from "../target/core/meta-tables.ts";
 import type { CopyTableRow } from "./copy-store.ts";
@@ -11,13 +10,11 @@ import { isUnlogged } from "./source.ts";
 /** Whether these tables can change while the position stands still. "earlier": not now, but the source has been such a replica. */
 export async function unloggedWrites(
   connection: Connection,
-  { caseSensitive }: SubtaskConfig,
   tables: readonly { readonly schema: string }[],
   signal: AbortSignal,
 ): Promise<"now" | "earlier" | "never"> {
-  const status = await logStatus(connection, signal);
-  const named = tables.map(({ schema }) => ({ schema: bytesOf(schema) }));
-  if (status === undefined || unloggedSchemas(binlogFilterOf(status), named, caseSensitive).length > 0) return "now";
+  const filter = await readBinlogFilter(connection, signal);
+  if (filter === null || !tables.every(({ schema }) => filter.logs(bytesOf(schema)))) return "now";
   const role = await unloggedReplicaRole(connection, signal);
   return role === "receiving" ? "now" : role === "resting" ? "earlier" : "never";
 }

@@ -454,8 +454,10 @@ test("the precheck names another task that writes to the same table from another
   expect(await check([first])).toContain("code=26154");
   expect(await check([])).not.toContain("code=26154");
   expect(await check([{ ...first, sourceId: "other" }])).not.toContain("code=26154");
+  expect(await check([{ ...first, to: { ...first.to, host: "localhost" } }])).toContain("code=26154");
   const idle = { ...first, name: "idle" };
   expect(await check([idle])).toContain("code=26154");
+  expect(await check([{ ...idle, to: { ...first.to, port: 1 } }])).not.toContain("code=26154");
   expect(await check([{ ...idle, from: { ...idle.from, user: "nobody" } }])).not.toContain("code=26154");
   const tenant = { ...first.blockAllowList, doDbs: ["e"] };
   expect(await check([{ ...first, name: "new", sourceId: "other", blockAllowList: tenant, routes: [merged] }])).toContain("code=26154");

@@ -1,6 +1,6 @@
 /** The prechecks refuse a source that keeps a migrated schema out of its binlog, but a restart or a failover can bring one later. */
-import { type Connection, logStatus, quoteTable } from "@skein/mysql";
-import { binlogFilterOf, unloggedSchemas } from "../check/core/binlog-filter.ts";
+import { type Connection, quoteTable } from "@skein/mysql";
+import { readBinlogFilter } from "../check/binlog-filter.ts";
 import { dmErrors } from "../errors.ts";
 import { bytesOf } from "../target/core/meta-tables.ts";
 import type { PlaceName } from "./core/written-statement.ts";
@@ -15,11 +15,10 @@ export async function warnOfUnloggedTables(
   warnings: RowWarnings,
   signal: AbortSignal,
 ): Promise<void> {
-  const status = await logStatus(source, signal);
-  if (status === undefined) return;
-  const filter = binlogFilterOf(status);
+  const filter = await readBinlogFilter(source, signal);
+  if (filter === null) return;
   for (const { schema, name } of tables) {
-    if (unloggedSchemas(filter, [{ schema: bytesOf(schema) }], false).length === 0) continue;
+    if (filter.logs(bytesOf(schema))) continue;
     const table = quoteTable(schema, name);
     warnings.raise(`${table} ${reason}`, () => dmErrors.rowsInDoubt([table, reason]));
   }
