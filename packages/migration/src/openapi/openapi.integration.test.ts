@@ -279,6 +279,8 @@ describe("a master's HTTP", () => {
 
     const shown = (await api("GET", "/tasks/oat?with_status=true")).body;
     expect((await api("PUT", "/tasks/oat", { task: shown })).body).toMatchObject({ check_result: expect.not.stringContaining("unknown") });
+    expect((await api("POST", "/tasks/oat/start", {})).text, "the first start checks again").toContain("code=26120");
+    await api("POST", "/tasks/oat/stop", {});
     for (const path of ["/tasks/oat", "/tasks/twin", "/sources/oa-1", "/sources/oa-2"])
       expect((await api("DELETE", path)).status).toBe(204);
   });

@@ -114,12 +114,11 @@ async function startTask(request: ApiRequest, context: ApiContext): Promise<obje
   if (disabled.length > 0) throw dmErrors.taskCannotStart([name, `source: ${disabled.join(",")} is not enabled`]);
   const removeMeta = request.body["remove_meta"] === true;
   if (startTime === "" && safeModeDuration === "" && !removeMeta) {
+    const stages = present.flatMap(({ status }, at) => (sources.length === 0 || sources.includes(all[at] ?? "") ? status.stage : []));
+    // The servers may have changed since the task was created, and a finished copy is not repeated.
+    const found = stages.includes("Stopped") || stages.includes("Finished") ? await findings(context, yaml, request.signal) : "";
     await ask(context, "OperateTask", { op: "Resume", name, sources }, request.signal);
-    const isCopyOnly = ["full", "dump", "load"].includes(taskFromYaml(yaml).task_mode);
-    const finished = all.filter(
-      (source, at) => present[at]?.status.stage === "Finished" && (sources.length === 0 || sources.includes(source)),
-    );
-    return startAnswer(request, ...(isCopyOnly ? finished : []).map((source) => dmErrors.copyFinished([source]).message));
+    return startAnswer(request, found);
   }
   // Another start point, or an empty one: the task is made again from its own configuration, and what does not start is kept as stopped.
   if (present.some(({ status }) => stagesOfRunning.has(status.stage)))
@@ -145,8 +144,14 @@ async function restore(context: ApiContext, yaml: string): Promise<void> {
     await ask(context, "StartTask", { task: yaml, createOnly: true, isRestored: true }, limit.signal);
 }
 
-function startAnswer(request: ApiRequest, ...found: readonly string[]): object | undefined {
-  const text = checkResult(request, ...found);
+/** Empty if the prechecks pass without a warning, or cannot run. */
+async function findings(context: ApiContext, yaml: string, signal: AbortSignal): Promise<string> {
+  const text = textField(await context.service.CheckTask({ task: yaml }, signal), "msg");
+  return text.includes(checkHead) ? text.slice(text.indexOf(checkHead)) : "";
+}
+
+function startAnswer(request: ApiRequest, found: string): object | undefined {
+  const text = checkResult(request, found);
   return text === "" ? undefined : { check_result: text };
 }
 
