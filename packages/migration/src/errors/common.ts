@@ -224,7 +224,7 @@ export const commonErrors = {
   checkpointForgotten: check(
     26148,
     (source: string, known: string) =>
-      `--remove-meta deletes the checkpoint of ${source} at ${known}, and replication begins elsewhere, so changes in between never arrive, or are applied a second time`,
+      `the checkpoint of ${source} at ${known} is lost with --remove-meta or the OpenAPI's DELETE, and replication begins elsewhere, so changes in between never arrive, or are applied a second time`,
     "Unless you have restored the target to the new start, please run `validation repair --all-rows`, or start the task again with that position in `meta`.",
   ),
   formerCheckpoint: check(

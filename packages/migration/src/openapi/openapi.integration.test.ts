@@ -281,6 +281,11 @@ describe("a master's HTTP", () => {
     expect((await api("PUT", "/tasks/oat", { task: shown })).body).toMatchObject({ check_result: expect.not.stringContaining("unknown") });
     expect((await api("POST", "/tasks/oat/start", {})).text, "the first start checks again").toContain("code=26120");
     await api("POST", "/tasks/oat/stop", {});
+
+    await database.sql(`CREATE DATABASE dm_meta;
+      CREATE TABLE dm_meta.oat_syncer_checkpoint SELECT 'oa-1' id, 'bin.000002' binlog_name, 77 binlog_pos, 1 is_global`);
+    await api("DELETE", "/tasks/oat");
+    expect(await send("POST", "/tasks", misplaced)).toContain("the checkpoint of oa-1 at (bin.000002, 77) is lost");
     for (const path of ["/tasks/oat", "/tasks/twin", "/sources/oa-1", "/sources/oa-2"])
       expect((await api("DELETE", path)).status).toBe(204);
   });

@@ -6,8 +6,9 @@ import { parseTask } from "../config/task-yaml.ts";
 import { dmErrors } from "../errors.ts";
 import type { ApiTask } from "./api-task.ts";
 import { type ApiContext, type ApiHandler, type ApiRequest, ask, list, param, textField } from "./ask-master.ts";
+import { dropMeta, takeDeletedCheckpoints } from "./deleted-tasks.ts";
 import { disabledSources } from "./source-handlers.ts";
-import { knownTask, subtaskConfigs, taskYamls } from "./stored-tasks.ts";
+import { knownTask, taskYamls } from "./stored-tasks.ts";
 import { shownTask, taskFromYaml, taskYaml } from "./task-conversion.ts";
 import { apiStatus, subtasks } from "./task-status.ts";
 
@@ -31,7 +32,8 @@ export const taskHandlers: Readonly<Record<string, ApiHandler>> = {
     const task = request.body["task"] as ApiTask | undefined;
     if (task === undefined) throw dmErrors.openapiCommon(["the request has no `task`"]);
     const answer = await ask(context, "StartTask", { task: taskYaml(task), createOnly: true }, request.signal);
-    return { check_result: checkResult(request, textField(answer, "checkResult")), task: shownTask(task) };
+    const gaps = await takeDeletedCheckpoints(context, task);
+    return { check_result: checkResult(request, textField(answer, "checkResult"), ...gaps), task: shownTask(task) };
   },
   getTasks: async ({ query, signal }, context) => {
     const shown: object[] = [];
@@ -164,17 +166,6 @@ async function deleteTask(request: ApiRequest, context: ApiContext): Promise<und
   await ask(context, "OperateTask", { op: "Delete", name }, request.signal);
   if (request.query["keep_meta"] !== true) await dropMeta(context, yaml, request.signal);
   return undefined;
-}
-
-/** Removes a gone task's checkpoints; for at most 10 s, and a target that is away does not hold the deletion up. */
-async function dropMeta(context: ApiContext, yaml: string, signal: AbortSignal): Promise<void> {
-  using limit = timeLimit(context.world.clock, 10_000, [signal], () => new DOMException("took too long", "TimeoutError"));
-  try {
-    const [subtask] = await subtaskConfigs(context, yaml, signal);
-    if (subtask !== undefined) await context.removeMeta(subtask, limit.signal);
-  } catch (error) {
-    context.world.log.warn("the checkpoints of a deleted task stay in its target", { component: "openapi", error });
-  }
 }
 
 async function withStatus(context: ApiContext, task: ApiTask, isAsked: boolean, signal: AbortSignal): Promise<object> {

@@ -25,6 +25,7 @@ export const prefixes = {
   finished: "/dm-worker/finished/",
   reached: "/dm-worker/reached/",
   taskTemplate: "/dm-master/openapi-task-template/",
+  deletedTask: "/dm-master/deleted-task/",
   v1Import: "/dm-master/v1-import/",
   leader: "/dm-master/leader/",
   clusterVersion: "/dm-cluster/version",
@@ -51,6 +52,7 @@ export const keys = {
   streamId: (source: string, task: string) => hexKey(prefixes.streamId, source, task),
   finished: (source: string, task: string) => hexKey(prefixes.finished, source, task),
   reached: (source: string, task: string) => hexKey(prefixes.reached, source, task),
+  deletedTask: (task: string) => hexKey(prefixes.deletedTask, task),
   /** All subtasks, stages, or server ids of streams, of one source. */
   subtasksOf: (source: string) => hexPrefix(prefixes.subtask, source),
   stagesOf: (source: string) => hexPrefix(prefixes.stage, source),

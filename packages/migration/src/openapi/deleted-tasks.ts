@@ -1,0 +1,55 @@
+/** Deleting a task drops its checkpoints. Their positions are remembered for a while, since clients often create the task again. */
+import { timeLimit } from "@skein/base";
+import { textOf } from "@skein/metastore";
+import type { SubtaskConfig } from "../config/subtask-config.ts";
+import { dmErrors } from "../errors.ts";
+import { connect, metaName, rowsIfThere } from "../live/servers.ts";
+import { keys } from "../wire/keys.ts";
+import type { ApiTask } from "./api-task.ts";
+import type { ApiContext } from "./ask-master.ts";
+import { subtaskConfigs } from "./stored-tasks.ts";
+
+interface Checkpoint {
+  readonly source: string;
+  readonly file: string;
+  readonly offset: number;
+}
+
+const rememberedSeconds = 30 * 86_400;
+
+/** Takes at most 10 s, and a target that is away does not hold the deletion up. */
+export async function dropMeta(context: ApiContext, yaml: string, signal: AbortSignal): Promise<void> {
+  using limit = timeLimit(context.world.clock, 10_000, [signal], () => new DOMException("took too long", "TimeoutError"));
+  try {
+    const [subtask] = await subtaskConfigs(context, yaml, signal);
+    if (subtask === undefined) return;
+    await remember(context, subtask, limit.signal);
+    await context.removeMeta(subtask, limit.signal);
+  } catch (error) {
+    context.world.log.warn("the checkpoints of a deleted task stay in its target", { component: "openapi", error });
+  }
+}
+
+async function remember({ world, store }: ApiContext, subtask: SubtaskConfig, signal: AbortSignal): Promise<void> {
+  await using target = await connect(world, subtask.to, signal);
+  const sql = `SELECT id, binlog_name, binlog_pos FROM ${metaName(subtask, "syncer_checkpoint")} WHERE is_global`;
+  const rows = (await rowsIfThere(target, sql, signal)) ?? [];
+  const checkpoints = rows.map(([source = "", file = "", offset]): Checkpoint => ({ source, file, offset: Number(offset) }));
+  if (checkpoints.length === 0) return;
+  const { id } = await store.grantLease(rememberedSeconds);
+  await store.put(keys.deletedTask(subtask.name), JSON.stringify(checkpoints), { lease: id });
+}
+
+/** Call once the task is created. Warns if it does not continue where its deleted namesake stood. */
+export async function takeDeletedCheckpoints({ store }: ApiContext, task: ApiTask): Promise<string[]> {
+  const key = keys.deletedTask(task.name);
+  const item = await store.get(key);
+  if (item === null) return [];
+  await store.delete({ key });
+  if (task.task_mode.toLowerCase() !== "incremental") return [];
+  return (JSON.parse(textOf(item)) as Checkpoint[]).flatMap(({ source, file, offset }) => {
+    const start = task.source_config.source_conf.find(({ source_name }) => source_name === source);
+    if (start === undefined || (start.binlog_name === file && start.binlog_pos === offset)) return [];
+    return dmErrors.checkpointForgotten([source, `(${file}, ${offset})`]).message;
+  });
+}
