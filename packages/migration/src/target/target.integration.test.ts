@@ -181,21 +181,23 @@ describe.each([
   });
 });
 
-test("of two sources that raise one counter at once, the higher number stays", async () => {
+test("of two sources or shards that raise one counter at once, the higher number stays", async () => {
   await using server = await startMariadb(world);
   await server.sql("CREATE DATABASE d; CREATE TABLE d.t (id INT AUTO_INCREMENT PRIMARY KEY)");
   const endpoint = { host: server.host, port: server.port, user: server.user, password: new Secret(server.password) };
   const route = { schema: "d", table: "t", extracted: [] };
   const create = "CREATE TABLE t (id INT AUTO_INCREMENT PRIMARY KEY)";
   const found = { create, definition: parseCreateTable(create, { flavor: "mariadb", schema: "d" }) };
-  const raise = async (next: bigint) => {
-    const config = { endpoint, task: "t", sourceId: `s${next}`, metaSchema: "dm_meta", connectionsMax: 2 };
+  const raise = async (...shards: bigint[]) => {
+    const config = { endpoint, task: "t", sourceId: `s${shards[0]}`, metaSchema: "dm_meta", connectionsMax: 2 };
     await using target = await openTarget(world, config, { role: "copy", worker: "w", signal: never });
     await target.takeOver();
-    await raiseCounter(target, route, found, next, never);
+    await Promise.all(shards.map((next) => raiseCounter(target, route, found, next, never)));
   };
   await raise(50n);
   await Promise.all([raise(201n), raise(101n)]);
   await raise(150n);
   expect(JSON.stringify(await server.sql("SHOW CREATE TABLE d.t"))).toContain("AUTO_INCREMENT=201");
+  await raise(501n, 901n, 502n, 503n, 504n);
+  expect(JSON.stringify(await server.sql("SHOW CREATE TABLE d.t"))).toContain("AUTO_INCREMENT=901");
 });
