@@ -16,12 +16,19 @@ export class OtherSpellings {
 
   /** Call before a table is created. Warns with 26114 if another source fills it under another spelling: locks go by the exact name. */
   async check({ schema, name }: PlaceName, signal: AbortSignal): Promise<void> {
-    const { tables, router, foldName, taskTables, definitions } = this.#options;
+    const { tables, router, foldName, lowerCaseTableNames, taskTables, definitions } = this.#options;
     if (foldName("A") === "A" || !tables.isWanted(schema, name)) return;
     const route = router.route(schema, name);
     const own = tableName(route);
-    if (this.#checked.has(own) || (await tables.targetDefinition(route.schema, route.table, signal).catch(nullWhenClosed)) === null) return;
-    const others = (await taskTables(signal)).flatMap((each) => (each.isOwnSource ? [] : tableName(each.route)));
+    if (this.#checked.has(own)) return;
+    const isThere = (await tables.targetDefinition(route.schema, route.table, signal).catch(nullWhenClosed)) !== null;
+    // Shards that run a statement together both find the target without the table.
+    if (!isThere && lowerCaseTableNames === 0 && foldName(own) === own) return;
+    const present = await taskTables(signal).catch((error: unknown) => {
+      if (dmErrors.shardsUnknown.is(error)) return [];
+      throw error;
+    });
+    const others = present.flatMap((each) => (each.isOwnSource ? [] : tableName(each.route)));
     this.#checked.add(own);
     const other = others.find((each) => each !== own && foldName(each) === foldName(own));
     if (other !== undefined) definitions.warn(`${own} is ${other}`, () => dmErrors.sameTargetTable([[own, other].toSorted()]));

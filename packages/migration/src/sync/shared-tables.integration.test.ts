@@ -503,9 +503,10 @@ test("under shard-mode, a database that the only source creates again with anoth
 test.each(["", "pessimistic"] as const)("two sources' spellings of one table are reported with shard-mode '%s'", async (shardMode) => {
   await using folding = await startMariadb(world, { settings: { "lower-case-table-names": "1" } });
   const create = "CREATE TABLE Orders (id INT PRIMARY KEY)";
-  const config = { ...(await prepare(source, folding, { prepared: create, copied: "DO 0", logged: create })), shardMode };
-  // The target doubles as the source that ignores letter case.
-  const other = { ...config, sourceId: "other", from: config.to };
+  const config = { ...(await prepare(source, folding, { copied: "DO 0", logged: create })), shardMode };
+  // The other source has the table, and its worker has yet to create it.
+  await target.sql("DROP DATABASE IF EXISTS d; CREATE DATABASE d; CREATE TABLE d.orders (id INT PRIMARY KEY)");
+  const other = { ...config, sourceId: "other", from: testSubtask(target, folding).from };
   const running = start(config, "w1", world, null, async () => [config, other]);
   onTestFinished(running.kill);
   await synced(running, config);
