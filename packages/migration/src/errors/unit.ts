@@ -359,6 +359,12 @@ export const unitErrors = {
     "New changes cannot be told from applied ones. Please copy again: `stop-task`, empty the target's tables, and `start-task --remove-meta`.",
     { scope: "upstream", mayHeal: false },
   ),
+  logRenamed: syncUnit(
+    36198,
+    (file: string, nextFile: string) => `the source's binlog continues after ${file} as ${nextFile}, since its \`log_bin\` has a new name`,
+    "All earlier changes are applied. Please `stop-task`, set `task-mode: incremental` and a `meta` with the new file and position 4, and `start-task --remove-meta`.",
+    { scope: "upstream", mayHeal: false },
+  ),
   valueChanged: syncUnit(
     36104,
     (column: string, value: string) => `column ${column} of the target would change the value ${value}`,

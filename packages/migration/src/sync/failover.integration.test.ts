@@ -13,7 +13,7 @@ import { endpointOf } from "../endpoint.ts";
 import { plainStart, testSubtask } from "../testing/subtask.ts";
 import { openUnit } from "../worker/open-unit.ts";
 import type { CopyWatermarks } from "./tables.ts";
-import { catchUp, doubtsOf, prepare } from "./testing/history.ts";
+import { catchUp, copyWith, doubtsOf, prepare } from "./testing/history.ts";
 import { contents, expectEqual, hasStarted, never, start, synced, world } from "./testing/running-unit.ts";
 
 const families = [
@@ -379,4 +379,32 @@ test.each(families)("a crash of a %s source is reported if it can lose commits, 
   await target.sql("DELETE FROM dm_meta.task_row_warning");
   await source.sql("CREATE TABLE d.m (id INT) ENGINE MyISAM");
   expect(await codesAfter("SIGKILL", 1)).toEqual([36197]);
+});
+
+test.each([
+  ["binlog", false, { code: 36198 }],
+  ["binlog", true, null],
+  ["renamed", false, null],
+])("no change is lost after the binlog is renamed to %s, with enable-gtid %s", async (name, enableGtid, error) => {
+  await using folder = await mkdtempDisposable(`${tmpdir()}/skein-renamed-`);
+  const options = { dataFolder: `${folder.path}/data`, serverId: 7, gtid: true };
+  await using before = await startMariadb(world, options);
+  await using target = await startMariadb(world);
+  await before.sql("CREATE DATABASE d; CREATE TABLE d.t (v INT)");
+  const config = testSubtask(before, target, { mode: "all", enableGtid });
+  await copyWith(config);
+  await using connection = await openConnection(world, endpointOf(config.to), { mode: "bytes" });
+  const copy = await loadCopyState(connection, config, "mariadb");
+  await before.sql("INSERT d.t VALUES (1)");
+  await before.stop();
+  const settings = { "log-bin": name, "log-bin-index": "mysql-bin.index" };
+  await using after = await startMariadb(world, { ...options, port: before.port, settings });
+  await after.sql("INSERT d.t VALUES (2)");
+  if (error === null) await catchUp(config, world, copy);
+  else {
+    await expect(catchUp(config, world, copy)).rejects.toMatchObject(error);
+    const meta = { binlogName: `${name}.000001`, binlogPos: 4, binlogGtid: "" };
+    await catchUp({ ...config, name: "continued", mode: "incremental", meta });
+  }
+  expect(await target.sql("SELECT v FROM d.t ORDER BY v")).toEqual([{ v: "1" }, { v: "2" }]);
 });

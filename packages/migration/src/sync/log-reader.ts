@@ -7,7 +7,16 @@
  */
 
 import type { Logger, World } from "@skein/base";
-import { type BinlogEvent, compareBinlogFiles, type Position, type QueryEvent, quoteTable, type Row, type RowsEvent } from "@skein/mysql";
+import {
+  type BinlogEvent,
+  compareBinlogFiles,
+  type Position,
+  parseBinlogFileName,
+  type QueryEvent,
+  quoteTable,
+  type Row,
+  type RowsEvent,
+} from "@skein/mysql";
 import { dmErrors } from "../errors.ts";
 import type { RowFilter } from "../expression/core/expression-filter.ts";
 import type { SourceShards } from "../shard/source-shards.ts";
@@ -228,7 +237,9 @@ export class LogReader {
         return null;
       case "rotate":
         this.#file = event.nextFile;
-        return null;
+        return this.#options.order.by === "file" && isRenamedBack(this.position.file, event.nextFile)
+          ? this.#refuseName(event.nextFile)
+          : null;
       case "incident":
         throw dmErrors.binlogEvent([`the source lost events: ${event.message}`]);
       case "tableMap":
@@ -288,6 +299,14 @@ export class LogReader {
     await applier.drain();
     onSetback?.(before, gtid);
     await applier.flush();
+  }
+
+  /** The checkpoint then stands at the end of the former name's last file, so the task can go on from the new one. */
+  async #refuseName(nextFile: string): Promise<never> {
+    const { applier } = this.#options;
+    await applier.drain();
+    await applier.flush();
+    throw dmErrors.logRenamed([applier.applied.file, nextFile]);
   }
 
   #handleRows(event: RowsEvent, transaction: Transaction, signal: AbortSignal): Promise<void> | null {
@@ -484,6 +503,12 @@ export class LogReader {
     const order = compareBinlogFiles(event.end.file, applied.file);
     return order < 0 || (order === 0 && event.end.offset < applied.offset);
   }
+}
+
+/** Positions are ordered by their files' names, so all changes under a name that sorts earlier would count as applied. */
+function isRenamedBack(file: string, nextFile: string): boolean {
+  const [own, next] = [parseBinlogFileName(file), parseBinlogFileName(nextFile)];
+  return own !== null && next !== null && own.base !== next.base && compareBinlogFiles(nextFile, file) < 0;
 }
 
 /** By the event filter. Throws if that stops the task. */
