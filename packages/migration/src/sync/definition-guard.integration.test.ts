@@ -572,3 +572,24 @@ test("a database whose tables have moved to another spelling of its name is not 
   });
   expect(await folding.sql("SELECT id FROM d.t")).toEqual([{ id: "1" }]);
 });
+
+test("a table that appears in the source without the binlog is reported while the task runs", async () => {
+  const config = await prepare(source, target, { copied: "DO 0", logged: "DO 0" });
+  let skippedMs = 0;
+  const clock = Object.create(world.clock, { monotonicMs: { value: () => world.clock.monotonicMs() + skippedMs } }) as typeof world.clock;
+  const running = start(config, "w1", { ...world, clock });
+  try {
+    await synced(running, config);
+    expect(await comparedWarnings(running)).toEqual([]);
+    await source.sql("SET sql_log_bin = 0; CREATE TABLE d.restored (id INT PRIMARY KEY)");
+    const later = () => {
+      skippedMs += 5000;
+      return comparedWarnings(running);
+    };
+    await expect
+      .poll(later, { timeout: 60_000, interval: 300 })
+      .toMatchObject([{ code: 26107, detail: expect.stringContaining("restored") }]);
+  } finally {
+    await running.kill();
+  }
+});

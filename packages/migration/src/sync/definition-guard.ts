@@ -87,6 +87,8 @@ export class DefinitionGuard {
   /** Where the turns go on among the known tables. */
   #routineAt = 0;
   #isListed = false;
+  /** A table can appear without a trace in the binlog, as when a dump is restored with `sql_log_bin = 0`. */
+  #isListDue = true;
   #replication: Replication | null = null;
   #hasChanged: ((schema: string, table: string) => boolean) | null = null;
   #onApplied: (() => void) | null = null;
@@ -183,10 +185,11 @@ export class DefinitionGuard {
       const warnedCount = this.#warned.size + this.#schemaWarnings.length;
       const isDue = warnedCount > 0 && clock.monotonicMs() > recheckedMs + recheckMs + recheckMsPerTable * warnedCount;
       try {
-        const routine = clock.monotonicMs() > routineDueMs ? this.#nextInTurn() : [];
-        if (!this.#isListed || this.#marked.size > 0 || this.#schemasMark !== null || isDue || routine.length > 0)
+        const isRoutineDue = clock.monotonicMs() > routineDueMs;
+        const routine = isRoutineDue ? this.#nextInTurn() : [];
+        if (this.#isListDue || this.#marked.size > 0 || this.#schemasMark !== null || isDue || routine.length > 0)
           await this.#round(replication, isDue, routine, signal);
-        if (routine.length > 0) routineDueMs = clock.monotonicMs() + routineMs;
+        if (isRoutineDue) routineDueMs = clock.monotonicMs() + routineMs;
         if (isDue) recheckedMs = clock.monotonicMs();
       } catch (error) {
         signal.throwIfAborted();
@@ -205,7 +208,10 @@ export class DefinitionGuard {
   }
 
   #nextInTurn(): PlaceName[] {
-    if (this.#routineAt >= this.#known.size) this.#routineAt = 0;
+    if (this.#routineAt >= this.#known.size) {
+      this.#routineAt = 0;
+      this.#isListDue = true;
+    }
     const places = this.#known.values().drop(this.#routineAt).take(routineTablesMax).toArray();
     this.#routineAt += places.length;
     return places;
@@ -284,9 +290,12 @@ export class DefinitionGuard {
   async #readSource(replication: Replication, withWarned: boolean, routine: readonly PlaceName[], signal: AbortSignal) {
     const { tables, target, sharesSchemas } = replication;
     await using source = await this.#connect("source", signal);
-    for (const { schema, table, kind } of this.#isListed ? [] : await listTables(source, signal))
-      if ((kind !== "sequence" || !takesSequences(target)) && tables.isWanted(schema, table)) this.mark([{ schema, name: table }]);
+    for (const { schema, table, kind } of this.#isListDue ? await listTables(source, signal) : []) {
+      const isNew = !this.#isListed || !this.#known.has(keyOf(schema, table));
+      if (isNew && (kind !== "sequence" || !takesSequences(target)) && tables.isWanted(schema, table)) this.mark([{ schema, name: table }]);
+    }
     this.#isListed = true;
+    this.#isListDue = false;
     const places = this.#nextMarked();
     if (withWarned) for (const [key, { place }] of this.#warned) places.set(key, place);
     for (const place of routine) places.set(keyOf(place.schema, place.name), place);
