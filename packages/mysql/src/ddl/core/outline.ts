@@ -124,7 +124,7 @@ class Outliner {
   outline(): StatementOutline {
     const variables = this.#variables();
     const bodyStart = variables.length === 0 ? 0 : (this.#tokens[this.#at]?.start ?? 0);
-    const first = this.#at;
+    const first = this.#afterAnalyze(this.#at);
     const verb = this.#keyword(first);
     const head = ["CREATE", "ALTER", "DROP", "RENAME", "TRUNCATE"].includes(verb) ? this.#object(first) : null;
     const object = head?.object ?? "";
@@ -179,6 +179,12 @@ class Outliner {
   #keyword(at: number): string {
     const token = this.#tokens[at];
     return token === undefined || token.kind === "string" ? "" : token.keyword;
+  }
+
+  /** MariaDB's `ANALYZE [FORMAT = JSON] UPDATE …` runs the statement that it measures. */
+  #afterAnalyze(at: number): number {
+    if (this.#keyword(at) !== "ANALYZE" || /^(?:TABLES?|LOCAL|NO_WRITE_TO_BINLOG)$/.test(this.#keyword(at + 1))) return at;
+    return at + (this.#keyword(at + 1) === "FORMAT" ? 4 : 1);
   }
 
   #variables(): StatementVariable[] {
