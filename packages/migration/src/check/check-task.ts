@@ -28,6 +28,7 @@ import { type CheckProblem, type CheckReport, type CheckResult, checkHead, detai
 import { autoIncrementProblems, shardProblems } from "./core/structure.ts";
 import { untestedVersion } from "./core/tested-versions.ts";
 import { dumperProblems, unevenSelection } from "./dumper-settings.ts";
+import { ownSourceFaults } from "./own-source.ts";
 import { ownSqlProblems } from "./own-sql.ts";
 import { replicatedChangeProblems } from "./replicated-changes.ts";
 import { checkRowImages, readTablePairs } from "./row-image-check.ts";
@@ -478,6 +479,7 @@ function structureItems(
           first.subtask.mode === "dump" ? [] : sources.flatMap((source) => overlapRisks(source, others.filter(doesSync), fold));
         for (const source of sources) {
           if (replicates) ofTask.push(...(await mergeRisks(world, source, others, target, fold, signal)));
+          problems.unshift(...(await ownSourceFaults(world, source, target, signal)).flatMap(({ message }) => fail(message)));
           problems.unshift(...(await ownSqlProblems(source, target, signal)));
           if (source.subtask.mode === "all") problems.unshift(...unevenSelection(source));
           if (isCopying) problems.unshift(...(await dumperProblems(source, target, signal)));

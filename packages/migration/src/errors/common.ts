@@ -317,6 +317,11 @@ export const commonErrors = {
       `the task has no start position and no checkpoint for ${source}, so it begins at the present, and earlier changes that the target lacks never arrive`,
     "Unless the source has been idle since you filled the target, please give the position in `meta` (OpenAPI: in `source_conf`), or a start time.",
   ),
+  ownSource: check(
+    26157,
+    (source: string, table: string) => `the target is source ${source} itself, and the task would read ${table} as well as write it`,
+    "Please correct `target-database`. To migrate within one server, add routes to tables that the block-allow list leaves out.",
+  ),
   schemaDefaults: check(
     26121,
     (schema: string, own: string, other: string, alter: string) =>

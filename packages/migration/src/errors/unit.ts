@@ -365,6 +365,12 @@ export const unitErrors = {
     "All earlier changes are applied. Please `stop-task`, set `task-mode: incremental` and a `meta` with the new file and position 4, and `start-task --remove-meta`.",
     { scope: "upstream", mayHeal: false },
   ),
+  ranWithoutBinlog: syncUnit(
+    36199,
+    () => "the source has run without its binlog, so any changes of that time are missing in the target",
+    "Please run `validation repair --all-rows`.",
+    { level: "high" },
+  ),
   valueChanged: syncUnit(
     36104,
     (column: string, value: string) => `column ${column} of the target would change the value ${value}`,

@@ -408,3 +408,18 @@ test.each([
   }
   expect(await target.sql("SELECT v FROM d.t ORDER BY v")).toEqual([{ v: "1" }, { v: "2" }]);
 });
+
+test("a source that was seen without its binlog leaves a warning", async () => {
+  await using folder = await mkdtempDisposable(`${tmpdir()}/skein-unlogged-`);
+  const options = { dataFolder: `${folder.path}/data`, serverId: 7 };
+  await using source = await startMariadb(world, options);
+  await using target = await startMariadb(world);
+  const config = await prepare(source, target, { copied: "CREATE TABLE t (id INT PRIMARY KEY)", logged: "DO 0" });
+  await catchUp(config);
+  await source.stop();
+  await using unlogged = await startMariadb(world, { ...options, port: source.port, settings: { "skip-log-bin": "" } });
+  await expect(catchUp(config)).rejects.toThrow("binary logging");
+  await unlogged.stop();
+  await source.restart();
+  expect(await doubtsOf(config)).toMatchObject([{ code: 36199 }]);
+});

@@ -48,6 +48,7 @@ import { followStream } from "./follow-stream.ts";
 import { LogHistory } from "./log-history.ts";
 import { LogReader } from "./log-reader.ts";
 import { LogWatch } from "./log-watch.ts";
+import { warnOfMissingBinlog } from "./missing-binlog.ts";
 import { loadOnline, saveOnline } from "./online-store.ts";
 import { PendingAlters } from "./pending-alters.ts";
 import { Progress } from "./progress.ts";
@@ -201,6 +202,7 @@ class Syncer implements SyncUnit {
       const position = statement?.start ?? this.#applier?.applied ?? null;
       this.#operators.noteError(position === null ? null : { position, isDdl: statement !== null });
       this.#hasFailed = true;
+      await warnOfMissingBinlog(this.#options, targetConfig(this.#config, 1), error, signal);
       throw withPlace(error, statement, this.#config);
     } finally {
       this.#progress.end();

@@ -1,0 +1,25 @@
+import { startMariadb } from "@skein/servers";
+import { expect, test } from "vitest";
+import type { SubtaskConfig } from "../config/subtask-config.ts";
+import { world } from "../sync/testing/running-unit.ts";
+import { testSubtask } from "../testing/subtask.ts";
+import { checkTask } from "./check-task.ts";
+
+test("the prechecks refuse a task that would read what it writes", async () => {
+  await using server = await startMariadb(world, { serverId: 1 });
+  await using twin = await startMariadb(world, { serverId: 1 });
+  await server.sql("CREATE DATABASE shop; CREATE TABLE shop.t (id INT PRIMARY KEY)");
+  const usual = testSubtask(server, server, { mode: "all" });
+  const isRefused = async (doDbs: string[], change: Partial<SubtaskConfig>) => {
+    const { passed, text } = await checkTask(world, [{ ...usual, blockAllowList: { ...usual.blockAllowList, doDbs }, ...change }]);
+    return !passed && text.includes("code=26157");
+  };
+  const extracts = { extractTable: null, extractSchema: null, extractSource: null };
+  const routes = [{ schemaPattern: "shop", tablePattern: "", targetSchema: "shop_all", targetTable: "", ...extracts }];
+  expect(await isRefused(["shop"], {})).toBe(true);
+  expect(await isRefused(["shop"], { mode: "full" })).toBe(true);
+  expect(await isRefused(["shop*"], { routes })).toBe(true);
+  expect(await isRefused(["shop*"], { routes, mode: "full" })).toBe(false);
+  expect(await isRefused(["shop"], { routes })).toBe(false);
+  expect(await isRefused(["shop"], { to: testSubtask(server, twin).to })).toBe(false);
+});
