@@ -371,6 +371,19 @@ export const unitErrors = {
     "Please run `validation repair --all-rows`.",
     { level: "high" },
   ),
+  streamSeam: syncUnit(
+    36200,
+    (position: string, fault: string) =>
+      `the source has ${fault} transactions when it continued by GTID after ${position}, since some have no GTID or one that was used before`,
+    "Please run `validation repair --all-rows`.",
+    { level: "high" },
+  ),
+  anonymousTransaction: syncUnit(
+    36201,
+    (position: string) => `the transaction at ${position} has no GTID, but the source is registered with \`enable-gtid: true\``,
+    "The source has run without `gtid_mode = ON`. Please `stop-task`, register the source with `enable-gtid: false`, and start the task again.",
+    { scope: "upstream", mayHeal: false },
+  ),
   valueChanged: syncUnit(
     36104,
     (column: string, value: string) => `column ${column} of the target would change the value ${value}`,

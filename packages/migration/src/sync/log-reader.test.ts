@@ -53,3 +53,17 @@ test("events are not kept in memory while a batch is in flight", async () => {
   await reader.follow(new AbortController().signal);
   expect(keptCount).toBeLessThan(5);
 });
+
+test("a transaction without a GTID stops a task that goes by them", async () => {
+  const start = { file: "bin.000001", offset: 4, gtidSet: null };
+  const reader = new LogReader({
+    async *open() {
+      yield [{ kind: "gtid", gtid: null, sizeBytes: 1, startOffset: 4, end: start }];
+    },
+    start,
+    order: new LogOrder("gtid"),
+    applier: { isIdle: true },
+    progress: {},
+  } as unknown as LogReaderOptions);
+  await expect(reader.follow(new AbortController().signal)).rejects.toMatchObject({ code: 36201 });
+});

@@ -10,6 +10,7 @@ import type { Logger, World } from "@skein/base";
 import {
   type BinlogEvent,
   compareBinlogFiles,
+  formatPosition,
   type Position,
   parseBinlogFileName,
   type QueryEvent,
@@ -222,6 +223,9 @@ export class LogReader {
         return this.#handleRows(event, this.#begin(event), signal);
       case "gtid": {
         this.#transaction = null;
+        // Only a relay brings one. Every position would seem to cover it.
+        if (event.gtid === null && this.#options.order.by === "gtid")
+          throw dmErrors.anonymousTransaction([formatPosition(this.#startOf(event))]);
         const { start } = this.#begin(event, event.gtid);
         this.#committedMs =
           event.originalCommitTimestampUs !== null ? Number(event.originalCommitTimestampUs / 1000n) : event.timestamp * 1000;

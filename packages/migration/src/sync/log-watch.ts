@@ -19,6 +19,7 @@ import {
   mariadbGtidsByReading,
   openConnection,
   type Position,
+  parseBinlogFileName,
   parseGtidSet,
 } from "@skein/mysql";
 import { logsReceived, replicatedChangeProblems } from "../check/replicated-changes.ts";
@@ -184,7 +185,9 @@ export class LogWatch {
 
   async #continues(log: SourceLog, known: Landmark, now: Landmark, signal: AbortSignal): Promise<boolean> {
     const same = log.files.find(({ file }) => file === known.file);
-    if (same === undefined) return compareBinlogFiles(now.file, known.file) > 0; // purged
+    // Purged, unless the binlog has a new name, under which MariaDB numbers its GTIDs from 1 again.
+    const [base, knownBase] = [now, known].map(({ file }) => parseBinlogFileName(file)?.base);
+    if (same === undefined) return base === knownBase && compareBinlogFiles(now.file, known.file) > 0;
     // A crash may take away an end that was not durable yet, and that no replica was sent.
     const applied = this.#options.applied();
     if (applied.file === known.file && same.sizeBytes < Math.min(known.sizeBytes, applied.offset)) return false;

@@ -62,6 +62,7 @@ import { differInDefaults, nameFolding, readServerDefaults } from "./server-defa
 import { SourceLink, sourceSeconds } from "./source-link.ts";
 import { findStartPoint, isAtStartTime, overlapEndOf, tableMarksOf, watermarksOf } from "./start-point.ts";
 import { Statements } from "./statements.ts";
+import { withSeamsChecked } from "./stream-seams.ts";
 import { Structures } from "./structures.ts";
 import { type CopyWatermarks, Tables } from "./tables.ts";
 import { TargetDefinitions } from "./target-definitions.ts";
@@ -469,10 +470,11 @@ class Syncer implements SyncUnit {
       transactionStart: position,
     });
     this.#statements = statements;
+    const seams = { world, endpoint, order, start: formerServer === server ? start : null, isSameServer: () => !hasMoved, warnings };
     this.#reader = new LogReader({
       log,
       clock: world.clock,
-      open: (s) => gate(logWatch.checked(this.#openStream(start, server, logWatch, s), s), start, s),
+      open: (s) => gate(withSeamsChecked(logWatch.checked(this.#openStream(start, server, logWatch, s), s), seams, s), start, s),
       start,
       order,
       applier,
