@@ -1,4 +1,5 @@
 /** Sources that differ in `lower_case_table_names` give one statement's table two names, which the target may take for one. */
+import { readTargetTable } from "../copy/structures.ts";
 import { dmErrors } from "../errors.ts";
 import { tableName } from "../shard/core/group.ts";
 import { nullWhenClosed } from "../target/target-errors.ts";
@@ -16,12 +17,13 @@ export class OtherSpellings {
 
   /** Call before a table is created. Warns with 26114 if another source fills it under another spelling: locks go by the exact name. */
   async check({ schema, name }: PlaceName, signal: AbortSignal): Promise<void> {
-    const { tables, router, foldName, lowerCaseTableNames, taskTables, definitions } = this.#options;
+    const { tables, target, router, foldName, lowerCaseTableNames, taskTables, definitions } = this.#options;
     if (foldName("A") === "A" || !tables.isWanted(schema, name)) return;
     const route = router.route(schema, name);
     const own = tableName(route);
     if (this.#checked.has(own)) return;
-    const isThere = (await tables.targetDefinition(route.schema, route.table, signal).catch(nullWhenClosed)) !== null;
+    // Not through the cache, which would remember it as missing while another source's worker creates it.
+    const isThere = (await readTargetTable(target, route, signal).catch(nullWhenClosed)) !== null;
     // Shards that run a statement together both find the target without the table.
     if (!isThere && lowerCaseTableNames === 0 && foldName(own) === own) return;
     const present = await taskTables(signal).catch((error: unknown) => {
