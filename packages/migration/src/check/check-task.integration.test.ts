@@ -18,10 +18,15 @@ describe.each([
   ["MySQL", startMysql],
 ] as const)("prechecks on %s", (name, start) => {
   let server: DatabaseServer;
+  let target: DatabaseServer;
   beforeAll(async () => {
-    server = await start(world, { settings: { "log-bin": "mysql-bin", "binlog-ignore-db": "lost" } });
+    [server, target] = await Promise.all([
+      start(world, { settings: { "log-bin": "mysql-bin", "binlog-ignore-db": "lost" } }),
+      start(world),
+    ]);
+    await target.sql("CREATE DATABASE target_db");
     await server.sql(`
-      CREATE DATABASE shop; CREATE DATABASE shop_2; CREATE DATABASE lost; CREATE DATABASE target_db;
+      CREATE DATABASE shop; CREATE DATABASE shop_2; CREATE DATABASE lost; CREATE DATABASE empty_db;
       CREATE TABLE shop.ord (id INT AUTO_INCREMENT PRIMARY KEY, v VARCHAR(20));
       CREATE TABLE shop_2.ord (id INT AUTO_INCREMENT PRIMARY KEY, v VARCHAR(20), w INT);
       CREATE TABLE shop.nopk (a INT);
@@ -32,7 +37,7 @@ describe.each([
       CREATE USER member IDENTIFIED BY 'member'; GRANT readers TO member;
       ${name === "MySQL" ? "SET DEFAULT ROLE readers TO member" : "SET DEFAULT ROLE readers FOR member"}`);
   });
-  afterAll(() => server[Symbol.asyncDispose]());
+  afterAll(() => Promise.all([server, target].map((each) => each[Symbol.asyncDispose]())));
 
   const subtask = (change: Partial<SubtaskConfig> = {}, from: { user?: string; password?: string } = {}): SubtaskConfig => {
     const source = parseSource(
@@ -40,7 +45,7 @@ describe.each([
     );
     const [made] = makeSubtasks(
       parseTask(
-        `name: t\ntask-mode: all\ntarget-database: {host: 127.0.0.1, port: ${server.port}, user: ${server.user}, password: "${server.password}"}\nmysql-instances: [{source-id: s}]\n`,
+        `name: t\ntask-mode: all\ntarget-database: {host: 127.0.0.1, port: ${target.port}, user: ${target.user}, password: "${target.password}"}\nmysql-instances: [{source-id: s}]\n`,
       ),
       new Map([["s", source]]),
     );
@@ -98,24 +103,25 @@ describe.each([
     const warnings = async () =>
       [...(await problemsOf(task)).join().matchAll(/code=(\d+).*?`t`\.`(\w+)`/g)].map(([, code, column]) => `${code} ${column}`);
     expect(await warnings()).toEqual(["26103 id", "26101 day", "26102 mood"]);
-    await server.sql(`CREATE TABLE target_db.prepared (
+    await target.sql(`CREATE TABLE target_db.prepared (
       id INT AUTO_INCREMENT PRIMARY KEY, u INT UNIQUE, at TIMESTAMP NULL, day DATE, mood ENUM('ok 😀')) CHARSET utf8mb4`);
     expect(await warnings()).toEqual([]);
   });
 
   test("a database with another default collation in the target gets a warning, unless it is merged", async () => {
-    await server.sql("CREATE DATABASE own_1 CHARSET latin1; CREATE DATABASE own_2 CHARSET latin1; CREATE DATABASE made CHARSET ascii");
+    await server.sql("CREATE DATABASE own_1 CHARSET latin1; CREATE DATABASE own_2 CHARSET latin1");
+    await target.sql("CREATE DATABASE made CHARSET ascii");
     const routes = [{ ...route("", "own_*"), targetSchema: "made", targetTable: "" }];
     const problems = (schemas: string) => problemsOf(subtask({ ...unfiltered, blockAllowList: only(schemas), routes }));
     const alter = "ALTER DATABASE `made` CHARACTER SET latin1 COLLATE latin1_swedish_ci";
     expect(await problems("own_1")).toEqual([expect.stringMatching(`^warn .*code=26121.*${alter}`)]);
     expect(await problems("own_*")).toEqual([]);
-    await server.sql(alter);
+    await target.sql(alter);
     expect(await problems("own_1")).toEqual([]);
   });
 
   test("a misspelt database gets a warning", async () => {
-    expect(await problemsOf(subtask({ ...unfiltered, blockAllowList: only("shpo", "SHOP_*", "target_db") }))).toEqual([
+    expect(await problemsOf(subtask({ ...unfiltered, blockAllowList: only("shpo", "SHOP_*", "empty_db") }))).toEqual([
       expect.stringMatching(/^warn [^;]*do-dbs: "shpo" matches no database[^"]*$/),
     ]);
   });
@@ -182,10 +188,10 @@ describe.each([
     await using connection = await openConnection(world, endpointOf(task.from), { mode: "text" });
     const cascade = (await logsCascades(connection, new AbortController().signal)) ? [] : ["26111"];
     expect(await codes()).toEqual(cascade);
-    await server.sql(`CREATE TABLE target_db.child (id INT PRIMARY KEY); INSERT INTO target_db.child VALUES (1);
+    await target.sql(`CREATE TABLE target_db.child (id INT PRIMARY KEY); INSERT INTO target_db.child VALUES (1);
       CREATE TRIGGER target_db.shift BEFORE INSERT ON target_db.child FOR EACH ROW SET NEW.id = NEW.id + 1`);
     expect(await codes()).toEqual(["26112", "26113", ...cascade]);
-    await server.sql("CREATE DATABASE IF NOT EXISTS dm_meta; CREATE TABLE dm_meta.kin_syncer_checkpoint (id INT)");
+    await target.sql("CREATE DATABASE IF NOT EXISTS dm_meta; CREATE TABLE dm_meta.kin_syncer_checkpoint (id INT)");
     expect(await codes()).toEqual(["26112", ...cascade]);
     expect(await codes(true)).toContain("26113");
   });
@@ -227,17 +233,17 @@ describe.each([
       (await checkTask(world, [{ ...task, mode }], { removesMeta })).text.match(/(?<=code=)\d+/g) ?? [];
     expect(await codes("full")).toEqual(["26117"]);
     expect(await codes("load&sync")).toContain("26113");
-    await server.sql("TRUNCATE target_db.once");
+    await target.sql("TRUNCATE target_db.once");
     expect(await codes("all")).toEqual(["26116"]);
     expect(await codes("all", true)).toEqual([]);
-    await server.sql(`RENAME TABLE dm_meta.once_copy_chunk TO dm_meta.once_loader_checkpoint;
+    await target.sql(`RENAME TABLE dm_meta.once_copy_chunk TO dm_meta.once_loader_checkpoint;
       ALTER TABLE dm_meta.once_loader_checkpoint CHANGE row_count \`offset\` BIGINT; CREATE TABLE dm_meta.once_syncer_checkpoint SELECT 's' id`);
     expect(await codes("all"), "also after a load").toEqual(["26116"]);
-    await using target = await openConnection(world, endpointOf(task.to), { mode: "text" });
-    await saveScope(target, { ...task, blockAllowList: only("shop") }, "used_scope", new AbortController().signal);
+    await using connection = await openConnection(world, endpointOf(task.to), { mode: "text" });
+    await saveScope(connection, { ...task, blockAllowList: only("shop") }, "used_scope", new AbortController().signal);
     expect(await codes("all")).toEqual([]);
-    await server.sql("TRUNCATE dm_meta.once_used_scope");
-    await saveScope(target, { ...task, routes: [] }, "used_scope", new AbortController().signal);
+    await target.sql("TRUNCATE dm_meta.once_used_scope");
+    await saveScope(connection, { ...task, routes: [] }, "used_scope", new AbortController().signal);
     expect(await codes("all"), "after another route").toEqual([]);
   });
 
@@ -246,11 +252,11 @@ describe.each([
     const task = subtask({ name: "half", blockAllowList: only("half"), routes: [{ ...route("t", "half"), targetTable: "half" }] });
     await using copy = createCopyUnit(world, task, { worker: "w" });
     await copy.run(new AbortController().signal);
-    await server.sql("ALTER TABLE target_db.half DROP KEY k; UPDATE dm_meta.half_copy_table SET state = 'copying'");
+    await target.sql("ALTER TABLE target_db.half DROP KEY k; UPDATE dm_meta.half_copy_table SET state = 'copying'");
     const text = async (removesMeta: boolean) => (await checkTask(world, [task], { removesMeta })).text;
     expect(await text(true)).toContain("run ALTER TABLE `target_db`.`half` ADD KEY `k` (`v`)");
     expect(await text(false)).not.toMatch(/lacks indexes|code=26113/);
-    await server.sql("ALTER TABLE target_db.half ADD KEY other (v)");
+    await target.sql("ALTER TABLE target_db.half ADD KEY other (v)");
     expect(await text(true)).not.toContain("lacks indexes");
   });
 
@@ -393,11 +399,11 @@ describe.each([
     const rule = { ...route("ord", "shop"), extractSchema: { regexp: "(.*)", column: "origin" } };
     const found = () => problemsOf(subtask({ routes: [rule] }));
     expect((await found()).join("\n")).toContain("fail table structure compatibility check");
-    await server.sql("CREATE TABLE target_db.merged (id INT, v VARCHAR(20), origin VARCHAR(20), PRIMARY KEY (id, origin))");
+    await target.sql("CREATE TABLE target_db.merged (id INT, v VARCHAR(20), origin VARCHAR(20), PRIMARY KEY (id, origin))");
     expect((await found()).join("\n")).not.toContain("fail");
     const missing = { ...rule, extractSchema: { regexp: "^crm(.*)", column: "origin" } };
     expect(await problemsOf(subtask({ routes: [missing] }))).toContainEqual(expect.stringMatching(/^warn .*get an empty origin/));
-    await server.sql("DROP TABLE target_db.merged");
+    await target.sql("DROP TABLE target_db.merged");
   });
 
   test("an online DDL in progress fails the check", async () => {

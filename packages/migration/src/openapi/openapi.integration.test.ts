@@ -264,8 +264,9 @@ describe("a master's HTTP", () => {
     onTestFinished(() => void (runsPrechecks = false));
     await database.sql("CREATE DATABASE gaps; CREATE TABLE gaps.t (id INT PRIMARY KEY); INSERT gaps.t VALUES (1)");
     for (const source_name of ["oa-1", "oa-2"]) await api("POST", "/sources", { source: { ...source(), source_name } });
-    const table_migrate_rule = [{ source: { source_name: "oa-1", schema: "gaps", table: "*" }, target: { schema: "gaps2" } }];
     const [one, two] = [{ source_name: "oa-1" }, { source_name: "oa-2" }];
+    const ruleFor = (each: typeof one) => ({ source: { ...each, schema: "gaps", table: "*" }, target: { schema: "gaps2" } });
+    const table_migrate_rule = [ruleFor(one)];
     const send = async (method: string, path: string, fields: object) =>
       (await api(method, path, { task: { ...task(), table_migrate_rule, ...fields } })).text;
 
@@ -274,7 +275,13 @@ describe("a master's HTTP", () => {
     expect(first).toContain("code=26156");
     expect(first).toContain("unknown fields were ignored: /task/source_config/source_conf/0/binlog-name");
     expect(await send("PUT", "/tasks/oat", { source_config: { source_conf: [one, two] } })).toContain("cannot add source oa-2");
-    expect(await send("POST", "/tasks", { name: "twin", source_config: { source_conf: [one, two] } })).toContain("code=26120");
+    expect(
+      await send("POST", "/tasks", {
+        name: "twin",
+        table_migrate_rule: [one, two].map(ruleFor),
+        source_config: { source_conf: [one, two] },
+      }),
+    ).toContain("code=26120");
     expect(await send("PUT", "/tasks/twin", { name: "twin" })).toContain("source oa-2 stays in the task");
 
     const shown = (await api("GET", "/tasks/oat?with_status=true")).body;
