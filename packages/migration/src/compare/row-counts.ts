@@ -8,7 +8,7 @@ import { MysqlServerError } from "@skein/mysql";
 import { isStructureChange, type Pairing } from "./catalog.ts";
 import { ChangeLog, isAtOrAfter, type LogMark } from "./change-log.ts";
 import { ChangeReader, Changes } from "./core/changes.ts";
-import type { Side } from "./core/compared-table.ts";
+import type { ComparedTable, Side } from "./core/compared-table.ts";
 import type { Scope } from "./core/scope.ts";
 import type { Servers } from "./servers.ts";
 
@@ -51,10 +51,10 @@ async function countOnce(
 ): Promise<RowCounts | null> {
   if (pairing.table === null) return null;
   const log = new ChangeLog(world, servers.at(0), await caughtUp());
-  // The target goes first, which spares the source a table that is too large.
-  const target = await rowsIn(servers, [pairing.table.target], signal);
-  const source = target === null ? null : await rowsIn(servers, pairing.table.sources, signal);
-  if (source === null || target === null || (sharesTarget && target > source)) return null;
+  const counts = await countBothSides(servers, pairing.table, signal);
+  if (counts === null) return null;
+  const { source, target } = counts;
+  if (sharesTarget && target > source) return null;
   if (source === target) return { source, target };
   const [changes, end] = [new Changes(), await caughtUp()];
   await log.read(end, new ChangeReader(0, scope, [pairing]), changes, changedRowsMax, signal);
@@ -64,8 +64,14 @@ async function countOnce(
   return Math.abs(source - target) > changed ? { source, target } : null;
 }
 
-/** Null if that takes too long. */
-export async function rowsIn(servers: Servers, sides: readonly Side[], signal: AbortSignal): Promise<number | null> {
+/** Null if that takes too long. The target goes first, which spares the source a table that is too large. */
+export async function countBothSides(servers: Servers, table: ComparedTable, signal: AbortSignal): Promise<RowCounts | null> {
+  const target = await rowsIn(servers, [table.target], signal);
+  const source = target === null ? null : await rowsIn(servers, table.sources, signal);
+  return source === null || target === null ? null : { source, target };
+}
+
+async function rowsIn(servers: Servers, sides: readonly Side[], signal: AbortSignal): Promise<number | null> {
   const select = `/*M! SET STATEMENT max_statement_time = ${countSecondsMax} FOR */ SELECT /*+ MAX_EXECUTION_TIME(${countSecondsMax * 1000}) */`;
   let count = 0;
   try {

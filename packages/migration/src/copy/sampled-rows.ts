@@ -11,7 +11,7 @@ import { describeDifference } from "../compare/core/rows.ts";
 import { SampleWindow } from "../compare/core/sample-window.ts";
 import { scopeOfTask } from "../compare/core/scope.ts";
 import { isSmall, RowComparer } from "../compare/row-comparer.ts";
-import { rowsIn } from "../compare/row-counts.ts";
+import { countBothSides } from "../compare/row-counts.ts";
 import { createServers, type Servers } from "../compare/servers.ts";
 import { dmErrors, isServerFault } from "../errors.ts";
 import type { CopyRun, CopyTable } from "./copy-run.ts";
@@ -68,9 +68,9 @@ async function* differingTables(
 
 /** A sample would pass over a range that the source has answered wrongly. */
 async function missingRows(servers: Servers, id: string, table: ComparedTable, signal: AbortSignal): Promise<CodedError | null> {
-  const target = await rowsIn(servers, [table.target], signal);
-  const source = target === null ? null : await rowsIn(servers, table.sources, signal);
-  if (source === null || target === null || source <= target) return null;
+  const counts = await countBothSides(servers, table, signal);
+  if (counts === null || counts.source <= counts.target) return null;
+  const { source, target } = counts;
   return dmErrors.copiedRowsDiffer([
     id,
     source - target,
