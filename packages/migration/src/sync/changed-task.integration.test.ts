@@ -2,7 +2,7 @@
 import { mkdtempDisposable } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { currentPosition, openConnection } from "@skein/mysql";
-import { type DatabaseServer, startMariadb, startMysql } from "@skein/servers";
+import { type DatabaseServer, startMariadb } from "@skein/servers";
 import { afterAll, beforeAll, expect, test } from "vitest";
 import { loadCopyState } from "../copy/copy-store.ts";
 import { createCopyUnit } from "../copy/copy-unit.ts";
@@ -13,6 +13,7 @@ import { listWarnings } from "../target/row-warning-store.ts";
 import { testSubtask } from "../testing/subtask.ts";
 import { twoRows } from "./testing/corner-histories.ts";
 import { catchUp, copyWith, doubtsOf, dumpAndLoad, prepare, warningsOf } from "./testing/history.ts";
+import { startLeanServers } from "./testing/lean-servers.ts";
 import { expectEqual, never, world } from "./testing/running-unit.ts";
 
 const servers = new AsyncDisposableStack();
@@ -21,12 +22,7 @@ let other: DatabaseServer;
 let mysql: DatabaseServer;
 let mysql8: DatabaseServer;
 beforeAll(async () => {
-  [mariadb, other, mysql, mysql8] = await Promise.all([
-    startMariadb(world, { settings: { "binlog-row-metadata": "NO_LOG" } }).then((server) => servers.use(server)),
-    startMariadb(world).then((server) => servers.use(server)),
-    startMysql(world, { settings: { "binlog-row-metadata": "MINIMAL" }, gtid: true }).then((server) => servers.use(server)),
-    startMysql(world, { release: "mysql-8", settings: { "binlog-row-metadata": "MINIMAL" } }).then((server) => servers.use(server)),
-  ]);
+  ({ mariadb, other, mysql, mysql8 } = await startLeanServers(servers, "mariadb", "other", "mysql", "mysql8"));
 });
 afterAll(() => servers.disposeAsync());
 

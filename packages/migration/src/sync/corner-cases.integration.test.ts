@@ -4,7 +4,7 @@ import { mkdtempDisposable } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { type Logger, silentLogger } from "@skein/base";
 import { currentPosition, openConnection } from "@skein/mysql";
-import { type DatabaseServer, openSql, startMariadb, startMysql } from "@skein/servers";
+import { type DatabaseServer, openSql } from "@skein/servers";
 import { afterAll, beforeAll, describe, expect, test, vi } from "vitest";
 import { checkTask } from "../check/check-task.ts";
 import { loadCopyState } from "../copy/copy-store.ts";
@@ -13,6 +13,7 @@ import { endpointOf } from "../endpoint.ts";
 import { testSubtask } from "../testing/subtask.ts";
 import { betweenFamilies, child, parent, toMysql, twoRows, withinMariadb } from "./testing/corner-histories.ts";
 import { catchUp, check, doubtsOf, dumpAndLoad, prepare, warningsOf } from "./testing/history.ts";
+import { startLeanServers } from "./testing/lean-servers.ts";
 import { contents, expectEqual, expectSameStructures, never, start, world } from "./testing/running-unit.ts";
 
 const servers = new AsyncDisposableStack();
@@ -21,12 +22,7 @@ let other: DatabaseServer;
 let mysql: DatabaseServer;
 let mysql8: DatabaseServer;
 beforeAll(async () => {
-  [mariadb, other, mysql, mysql8] = await Promise.all([
-    startMariadb(world, { settings: { "binlog-row-metadata": "NO_LOG" } }).then((server) => servers.use(server)),
-    startMariadb(world).then((server) => servers.use(server)),
-    startMysql(world, { settings: { "binlog-row-metadata": "MINIMAL" }, gtid: true }).then((server) => servers.use(server)),
-    startMysql(world, { release: "mysql-8", settings: { "binlog-row-metadata": "MINIMAL" } }).then((server) => servers.use(server)),
-  ]);
+  ({ mariadb, other, mysql, mysql8 } = await startLeanServers(servers, "mariadb", "other", "mysql", "mysql8"));
 });
 afterAll(() => servers.disposeAsync());
 

@@ -1,8 +1,9 @@
 /** Foreign keys whose parents or cascades the target does not get as the source had them. */
-import { type DatabaseServer, startMariadb, startMysql } from "@skein/servers";
+import { type DatabaseServer, startMysql } from "@skein/servers";
 import { afterAll, beforeAll, expect, test } from "vitest";
 import type { SubtaskConfig } from "../config/subtask-config.ts";
 import { catchUp, doubtsOf, prepare } from "./testing/history.ts";
+import { startLeanServers } from "./testing/lean-servers.ts";
 import { expectEqual, world } from "./testing/running-unit.ts";
 
 const servers = new AsyncDisposableStack();
@@ -11,12 +12,7 @@ let other: DatabaseServer;
 let mysql: DatabaseServer;
 let mysql8: DatabaseServer;
 beforeAll(async () => {
-  [mariadb, other, mysql, mysql8] = await Promise.all([
-    startMariadb(world, { settings: { "binlog-row-metadata": "NO_LOG" } }).then((server) => servers.use(server)),
-    startMariadb(world).then((server) => servers.use(server)),
-    startMysql(world, { settings: { "binlog-row-metadata": "MINIMAL" }, gtid: true }).then((server) => servers.use(server)),
-    startMysql(world, { release: "mysql-8", settings: { "binlog-row-metadata": "MINIMAL" } }).then((server) => servers.use(server)),
-  ]);
+  ({ mariadb, other, mysql, mysql8 } = await startLeanServers(servers, "mariadb", "other", "mysql", "mysql8"));
 });
 afterAll(() => servers.disposeAsync());
 

@@ -1,11 +1,12 @@
 /** Full-text indexes of the target, which no comparison of rows reads. */
 import { nodeWorld } from "@skein/base";
-import { type DatabaseServer, startMariadb, startMysql } from "@skein/servers";
+import { type DatabaseServer } from "@skein/servers";
 import { afterAll, beforeAll, expect, test } from "vitest";
 import { createCopyUnit } from "../copy/copy-unit.ts";
 import { testSubtask } from "../testing/subtask.ts";
 import { catchUp, doubtsOf, dumpAndLoad, prepare } from "./testing/history.ts";
-import { never, start, synced, world } from "./testing/running-unit.ts";
+import { startLeanServers } from "./testing/lean-servers.ts";
+import { never, start, synced } from "./testing/running-unit.ts";
 
 const servers = new AsyncDisposableStack();
 let mariadb: DatabaseServer;
@@ -13,12 +14,7 @@ let other: DatabaseServer;
 let mysql: DatabaseServer;
 let mysql8: DatabaseServer;
 beforeAll(async () => {
-  [mariadb, other, mysql, mysql8] = await Promise.all([
-    startMariadb(world, { settings: { "binlog-row-metadata": "NO_LOG" } }).then((server) => servers.use(server)),
-    startMariadb(world).then((server) => servers.use(server)),
-    startMysql(world, { settings: { "binlog-row-metadata": "MINIMAL" }, gtid: true }).then((server) => servers.use(server)),
-    startMysql(world, { release: "mysql-8", settings: { "binlog-row-metadata": "MINIMAL" } }).then((server) => servers.use(server)),
-  ]);
+  ({ mariadb, other, mysql, mysql8 } = await startLeanServers(servers, "mariadb", "other", "mysql", "mysql8"));
 });
 afterAll(() => servers.disposeAsync());
 

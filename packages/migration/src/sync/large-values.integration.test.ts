@@ -1,9 +1,10 @@
 /** Values that outgrow the target's packets, and documents whose text does not tell all of them. */
-import { type DatabaseServer, startMariadb, startMysql } from "@skein/servers";
+import { type DatabaseServer } from "@skein/servers";
 import { afterAll, beforeAll, describe, expect, test } from "vitest";
 import type { SubtaskConfig } from "../config/subtask-config.ts";
 import { catchUp, check, dumpAndLoad, prepare } from "./testing/history.ts";
-import { contents, expectEqual, world } from "./testing/running-unit.ts";
+import { startLeanServers } from "./testing/lean-servers.ts";
+import { contents, expectEqual } from "./testing/running-unit.ts";
 
 const servers = new AsyncDisposableStack();
 let mariadb: DatabaseServer;
@@ -11,12 +12,7 @@ let other: DatabaseServer;
 let mysql: DatabaseServer;
 let mysql8: DatabaseServer;
 beforeAll(async () => {
-  [mariadb, other, mysql, mysql8] = await Promise.all([
-    startMariadb(world, { settings: { "binlog-row-metadata": "NO_LOG" } }).then((server) => servers.use(server)),
-    startMariadb(world).then((server) => servers.use(server)),
-    startMysql(world, { settings: { "binlog-row-metadata": "MINIMAL" }, gtid: true }).then((server) => servers.use(server)),
-    startMysql(world, { release: "mysql-8", settings: { "binlog-row-metadata": "MINIMAL" } }).then((server) => servers.use(server)),
-  ]);
+  ({ mariadb, other, mysql, mysql8 } = await startLeanServers(servers, "mariadb", "other", "mysql", "mysql8"));
 });
 afterAll(() => servers.disposeAsync());
 

@@ -1,17 +1,15 @@
 /** Tables whose structure in the source is not the one that the binlog accounts for. */
-import { type DatabaseServer, startMariadb } from "@skein/servers";
+import { type DatabaseServer } from "@skein/servers";
 import { afterAll, beforeAll, expect, test } from "vitest";
 import { catchUp, doubtsOf, prepare } from "./testing/history.ts";
-import { start, synced, world } from "./testing/running-unit.ts";
+import { startLeanServers } from "./testing/lean-servers.ts";
+import { start, synced } from "./testing/running-unit.ts";
 
 const servers = new AsyncDisposableStack();
 let mariadb: DatabaseServer;
 let other: DatabaseServer;
 beforeAll(async () => {
-  [mariadb, other] = await Promise.all([
-    startMariadb(world, { settings: { "binlog-row-metadata": "NO_LOG" } }).then((server) => servers.use(server)),
-    startMariadb(world).then((server) => servers.use(server)),
-  ]);
+  ({ mariadb, other } = await startLeanServers(servers, "mariadb", "other"));
 });
 afterAll(() => servers.disposeAsync());
 

@@ -1,20 +1,16 @@
 /** Replication from the new server to the old one after a cutover. */
-import { type DatabaseServer, startMariadb, startMysql } from "@skein/servers";
+import { type DatabaseServer } from "@skein/servers";
 import { afterAll, beforeAll, expect, test } from "vitest";
 import { subtaskFromToml, subtaskToToml } from "../config/stored.ts";
 import { catchUp, copyWith, doubtsOf, prepare } from "./testing/history.ts";
-import { world } from "./testing/running-unit.ts";
+import { startLeanServers } from "./testing/lean-servers.ts";
 
 const servers = new AsyncDisposableStack();
 let mariadb: DatabaseServer;
 let other: DatabaseServer;
 let mysql: DatabaseServer;
 beforeAll(async () => {
-  [mariadb, other, mysql] = await Promise.all([
-    startMariadb(world, { settings: { "binlog-row-metadata": "NO_LOG" } }).then((server) => servers.use(server)),
-    startMariadb(world).then((server) => servers.use(server)),
-    startMysql(world, { settings: { "binlog-row-metadata": "MINIMAL" }, gtid: true }).then((server) => servers.use(server)),
-  ]);
+  ({ mariadb, other, mysql } = await startLeanServers(servers, "mariadb", "other", "mysql"));
 });
 afterAll(() => servers.disposeAsync());
 
