@@ -3,15 +3,7 @@
  * (`rebuilt-ddl.ts`) only for another dialect, a filter, an online schema change or an operator's instruction.
  */
 
-import {
-  type DdlStatement,
-  lowerName,
-  type Position,
-  type QueryEvent,
-  quoteTable,
-  type StatementOutline,
-  schemaOfName,
-} from "@skein/mysql";
+import { type DdlStatement, type Position, type QueryEvent, quoteTable, type StatementOutline, schemaOfName } from "@skein/mysql";
 import { dmErrors } from "../errors.ts";
 import { isSystemSchema } from "../filter/core/table-filter.ts";
 import { hasRows } from "../live/servers.ts";
@@ -19,7 +11,6 @@ import { tableName } from "../shard/core/group.ts";
 import { ShardDdl } from "../shard/shard-ddl.ts";
 import type { SourceShards } from "../shard/source-shards.ts";
 import { bytesOf } from "../target/core/meta-tables.ts";
-import { nullWhenClosed } from "../target/target-errors.ts";
 import type { SessionDefaults } from "./core/ddl-session.ts";
 import { type DdlWay, ddlWay } from "./core/ddl-way.ts";
 import { excerpt } from "./core/excerpt.ts";
@@ -27,7 +18,7 @@ import { isIgnored, judgeSequences } from "./core/judge-statement.ts";
 import type { EventPlace } from "./core/log-order.ts";
 import { type Rename, renamesOf } from "./core/rename-evidence.ts";
 import { encodingDifference, modeDifference } from "./core/session-differences.ts";
-import { type DottedName, dottedNames, treatmentOf } from "./core/statement-treatment.ts";
+import { treatmentOf } from "./core/statement-treatment.ts";
 import { keyOf } from "./core/table-key.ts";
 import { dependsOnVersion } from "./core/version-differences.ts";
 import { concernedNames, type PlaceName } from "./core/written-statement.ts";
@@ -46,6 +37,7 @@ import { hasOtherNames, ReadBack } from "./read-back.ts";
 import { RebuiltDdl } from "./rebuilt-ddl.ts";
 import { refuseOwnValues, refuseRewrite } from "./refused-alters.ts";
 import { isConditional, refuseConditionalChange, refuseDropOfTwin } from "./refused-drops.ts";
+import { refuseRowStatement, refuseWritingQuery } from "./row-statements.ts";
 import { SchemaCharsets } from "./schema-charsets.ts";
 import { commentVersion, readSessionDefaults } from "./server-defaults.ts";
 import {
@@ -219,18 +211,12 @@ export class DdlHandler {
     const treatment = treatmentOf(outline);
     switch (treatment.kind) {
       case "ignore":
+        if (outline.hasQuery) await refuseWritingQuery(this.#options, logged, outline, signal);
         log.debug("skipping a statement", { why: treatment.why, sql });
         return nothingDone;
-      case "refuse": {
-        const { flavor, sourceVersion, lowerCaseTableNames } = this.#options;
-        const body = event.sql.slice(outline.variables.length === 0 ? 0 : outline.bodyStart);
-        const dialect = { flavor, version: sourceVersion, sqlMode: logged.sqlMode };
-        const named = dottedNames(lowerCaseTableNames === 1 ? lowerName(body) : body, dialect);
-        if (isSystemSchema(event.schema) && !(await this.#mentionsMigrated(named, signal))) return nothingDone;
-        const { schema, name } = named.find(({ isSubject }) => isSubject) ?? { schema: event.schema, name: "" };
-        if (this.#options.eventFilter.ignoresText(schema, name, event.sql)) return nothingDone;
-        throw dmErrors.statementInBinlog([sql]);
-      }
+      case "refuse":
+        await refuseRowStatement(this.#options, logged, outline, signal);
+        return nothingDone;
       case "unknown":
         return await this.#rebuilt.run(logged.statements(), event, signal);
       case "follow":
@@ -238,18 +224,6 @@ export class DdlHandler {
       default:
         return treatment satisfies never;
     }
-  }
-
-  /** The target tells the name of a table from that of a column. */
-  async #mentionsMigrated(named: readonly DottedName[], signal: AbortSignal): Promise<boolean> {
-    const { tables, router } = this.#options;
-    for (const { schema, name, isSubject } of named) {
-      if (!tables.isWanted(schema, name)) continue;
-      if (isSubject) return true;
-      const to = router.route(schema, name);
-      if ((await tables.targetDefinition(to.schema, to.table, signal).catch(nullWhenClosed)) !== null) return true;
-    }
-    return false;
   }
 
   async #watchTools(outline: StatementOutline, logged: LoggedDdl, sharded: ShardDdl | null, signal: AbortSignal): Promise<DdlOutcome> {

@@ -211,6 +211,28 @@ test("a change logged as a statement is ignored only if a filter's pattern names
   await source.sql("DROP DATABASE percona");
 });
 
+test.each([
+  [[], [{ code: 36173, detail: expect.stringContaining("sql-pattern") }]],
+  [["all dml"], []],
+])("a pattern that ignores such a change of a migrated table, beside the events %j, warns with %j", async (events, warnings) => {
+  const logged = "SET binlog_format = STATEMENT; INSERT t VALUES ('a drop of water')";
+  const config = await prepare(source, target, { copied: "CREATE TABLE t (a TEXT)", logged });
+  const rule = { schemaPattern: "d", tablePattern: "t", events, sqlPatterns: ["DROP"], action: "Ignore" } as const;
+  expect(await doubtsOf({ ...config, filters: [rule] })).toMatchObject(warnings);
+});
+
+test.each([
+  ["next_id()", 36014],
+  ["last_id(), UPPER('a')", undefined],
+])("a temporary table that is logged as a statement with SELECT %s stops with %s", (values, stopsWith) =>
+  check(source, target, {
+    copied: `CREATE TABLE t (a INT); INSERT t VALUES (1); CREATE FUNCTION last_id() RETURNS INT READS SQL DATA RETURN (SELECT MAX(a) FROM t);
+      CREATE FUNCTION next_id() RETURNS INT DETERMINISTIC BEGIN INSERT t VALUES (1); RETURN 1; END`,
+    logged: `SET binlog_format = STATEMENT; CREATE TEMPORARY TABLE x SELECT ${values}`,
+    ...(stopsWith === undefined ? {} : { stopsWith }),
+  }),
+);
+
 test("the target's time zone and the session's character set make no difference", async () => {
   const history = {
     copied: "CREATE TABLE t (at TIMESTAMP NULL DEFAULT '2020-01-01', s TEXT) CHARSET utf8mb4",

@@ -2,8 +2,7 @@
  * How replication treats each logged statement. Only those listed here are skipped, each with a reason. Any other unsupported statement
  * stops the task (36067).
  */
-import { createLexer, type StatementOutline } from "@skein/mysql";
-import { keyOf } from "./table-key.ts";
+import type { StatementOutline } from "@skein/mysql";
 
 export type Treatment =
   /** It changes tables, schemas or sequences, and does the same in the target. */
@@ -92,37 +91,4 @@ export function treatmentOf({ what, isTemporary }: Pick<StatementOutline, "what"
   if (rowStatements.has(what)) return { kind: "refuse" };
   const why = ignored[what] ?? ignored[what.replace(/^(?:create|alter|drop|rename) /, "")];
   return why === undefined ? { kind: "unknown" } : { kind: "ignore", why };
-}
-
-export interface DottedName {
-  readonly schema: string;
-  readonly name: string;
-  /** It is the statement's first name: the table that it writes to, or the function that it calls. */
-  readonly isSubject: boolean;
-}
-
-/** What may precede the first name of a statement that changes rows, besides the file name of LOAD DATA. */
-const openingWords = new Set(
-  "INSERT REPLACE UPDATE DELETE SELECT DO LOAD DATA XML LOCAL INFILE CONCURRENT LOW_PRIORITY HIGH_PRIORITY DELAYED QUICK IGNORE HISTORY INTO FROM TABLE".split(
-    " ",
-  ),
-);
-
-/** Every `a.b` in the text, wherever it stands. It may be a table with its schema, or a column with its table. */
-export function dottedNames(sql: string, dialect: Parameters<typeof createLexer>[1]): DottedName[] {
-  const lexer = createLexer(sql, dialect);
-  const found = new Map<string, DottedName>();
-  let isSubject = true;
-  for (
-    let [first, dot, last] = [lexer.next(), lexer.next(), lexer.next()];
-    last.kind !== "end";
-    [first, dot, last] = [dot, last, lexer.next()]
-  ) {
-    if (dot.keyword === ".") {
-      const key = keyOf(first.text, last.text);
-      if (!found.has(key)) found.set(key, { schema: first.text, name: last.text, isSubject });
-    }
-    isSubject &&= first.kind === "string" || openingWords.has(first.keyword);
-  }
-  return [...found.values()];
 }

@@ -1,0 +1,61 @@
+/** Changes of rows that a session has logged as statements. What they did cannot be repeated exactly. */
+import { lowerName, quoteTable, quoteText, type StatementOutline } from "@skein/mysql";
+import { dmErrors } from "../errors.ts";
+import { isSystemSchema } from "../filter/core/table-filter.ts";
+import { nullWhenClosed } from "../target/target-errors.ts";
+import { excerpt } from "./core/excerpt.ts";
+import { calledNames, type MentionedName, mentionedNames } from "./core/mentioned-names.ts";
+import type { DdlHandlerOptions } from "./ddl-options.ts";
+import type { LoggedDdl } from "./logged-ddl.ts";
+
+/** Throws 36014, unless only system tables are concerned or a filter's pattern ignores the statement. */
+export async function refuseRowStatement(
+  options: DdlHandlerOptions,
+  logged: LoggedDdl,
+  outline: StatementOutline,
+  signal: AbortSignal,
+): Promise<void> {
+  const { eventFilter, definitions, lowerCaseTableNames } = options;
+  const { event } = logged;
+  const body = event.sql.slice(outline.variables.length === 0 ? 0 : outline.bodyStart);
+  const named = mentionedNames(lowerCaseTableNames === 1 ? lowerName(body) : body, event.schema, dialectOf(options, logged));
+  if (isSystemSchema(event.schema) && !(await mentionsMigrated(options, named, signal))) return;
+  const { schema, name } = named.find(({ isSubject }) => isSubject) ?? { schema: event.schema, name: "" };
+  if (!eventFilter.ignoresText(schema, name, event.sql)) throw dmErrors.statementInBinlog([excerpt(event.sql)]);
+  // A pattern that is meant for schema changes may match a word in a value.
+  const wantsRows = ["insert", "update", "delete"].some((eventType) => eventFilter.decide({ schema, table: name, eventType }) !== "ignore");
+  if (!wantsRows || !(await isInTarget(options, schema, name, signal))) return;
+  const table = quoteTable(schema, name);
+  const reason = "a filter's `sql-pattern` has ignored a change of its rows that was logged as a statement";
+  definitions.warn(`${table} statement`, () => dmErrors.rowsInDoubt([table, reason]));
+}
+
+/** MariaDB lets a function write to other tables while it fills a new temporary table, and logs only the statement that calls it. */
+export async function refuseWritingQuery(
+  options: DdlHandlerOptions,
+  logged: LoggedDdl,
+  outline: StatementOutline,
+  signal: AbortSignal,
+): Promise<void> {
+  const called = options.flavor === "mariadb" ? calledNames(logged.event.sql, dialectOf(options, logged)) : [];
+  if (called.length === 0) return;
+  const sql =
+    "SELECT 1 FROM information_schema.ROUTINES WHERE ROUTINE_TYPE = 'FUNCTION' AND SQL_DATA_ACCESS NOT IN ('NO SQL', 'READS SQL DATA') " +
+    `AND ROUTINE_NAME IN (${called.map((name) => quoteText(name)).join()}) LIMIT 1`;
+  if ((await (await options.source()).query(sql, signal)).rows.length > 0) await refuseRowStatement(options, logged, outline, signal);
+}
+
+const dialectOf = ({ flavor, sourceVersion }: DdlHandlerOptions, { sqlMode }: LoggedDdl) => ({ flavor, version: sourceVersion, sqlMode });
+
+/** The target tells the name of a table from that of a column. */
+async function mentionsMigrated(options: DdlHandlerOptions, named: readonly MentionedName[], signal: AbortSignal): Promise<boolean> {
+  for (const { schema, name, isSubject } of named)
+    if (isSubject ? options.tables.isWanted(schema, name) : await isInTarget(options, schema, name, signal)) return true;
+  return false;
+}
+
+async function isInTarget({ tables, router }: DdlHandlerOptions, schema: string, name: string, signal: AbortSignal): Promise<boolean> {
+  if (name === "" || !tables.isWanted(schema, name)) return false;
+  const to = router.route(schema, name);
+  return (await tables.targetDefinition(to.schema, to.table, signal).catch(nullWhenClosed)) !== null;
+}
