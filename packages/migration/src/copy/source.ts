@@ -22,6 +22,7 @@ import { endpointOf } from "../endpoint.ts";
 import { dmErrors } from "../errors.ts";
 import { bytesOf, textLiteral, textOf } from "../target/core/meta-tables.ts";
 import { shownTable, tableText } from "../target/core/shown-table.ts";
+import { isMissingTable, isWithoutBinlog } from "../target/target-errors.ts";
 import type { TableKind } from "./core/row-rules.ts";
 import { preparedToCommit, whenCommitted } from "./prepared-transactions.ts";
 
@@ -117,7 +118,7 @@ export async function endOfLog(connection: Connection, signal?: AbortSignal): Pr
   try {
     return await currentPosition(connection, signal);
   } catch (error) {
-    if (error instanceof MysqlServerError && error.errno === 1381) return { file: "", offset: 0, gtidSet: null };
+    if (isWithoutBinlog(error)) return { file: "", offset: 0, gtidSet: null };
     throw error;
   }
 }
@@ -232,7 +233,7 @@ export async function readDefinition(
     }
     return { definition, text: text.replaceAll(/ AUTO_INCREMENT=\d+/g, ""), create };
   } catch (error) {
-    if (error instanceof MysqlServerError && (error.errno === 1146 || error.errno === 1049)) return null;
+    if (isMissingTable(error)) return null;
     if (error instanceof MysqlServerError && unreadable.has(error.errno)) {
       throw dmErrors.dumpRun(
         [`${schema}.${table} cannot be opened in the source: ${error.message}; repair or drop it, or exclude it with the block-allow-list`],

@@ -12,7 +12,6 @@ import {
   compareBinlogFiles,
   formatPosition,
   type Position,
-  parseBinlogFileName,
   type QueryEvent,
   quoteTable,
   type Row,
@@ -23,6 +22,7 @@ import type { RowFilter } from "../expression/core/expression-filter.ts";
 import type { SourceShards } from "../shard/source-shards.ts";
 import type { Applier } from "./applier.ts";
 import { BatchDelay, delayMsMax } from "./core/batch-delay.ts";
+import { isRenamedBack } from "./core/binlog-names.ts";
 import { ChangeCounts } from "./core/change-counts.ts";
 import type { EventPlace, LogOrder } from "./core/log-order.ts";
 import { mayMoveWords } from "./core/moved-words.ts";
@@ -507,12 +507,6 @@ export class LogReader {
     const order = compareBinlogFiles(event.end.file, applied.file);
     return order < 0 || (order === 0 && event.end.offset < applied.offset);
   }
-}
-
-/** Positions are ordered by their files' names, so all changes under a name that sorts earlier would count as applied. */
-function isRenamedBack(file: string, nextFile: string): boolean {
-  const [own, next] = [parseBinlogFileName(file), parseBinlogFileName(nextFile)];
-  return own !== null && next !== null && own.base !== next.base && compareBinlogFiles(nextFile, file) < 0;
 }
 
 /** By the event filter. Throws if that stops the task. */

@@ -19,13 +19,14 @@ import {
   mariadbGtidsByReading,
   openConnection,
   type Position,
-  parseBinlogFileName,
   parseGtidSet,
 } from "@skein/mysql";
 import { logsReceived, replicatedChangeProblems } from "../check/replicated-changes.ts";
 import { dmErrors, isServerFault } from "../errors.ts";
 import { createdSecondsOf, galeraCluster, landmarkOf, readSourceLog, type SourceLog } from "../relay/source-log.ts";
 import type { Landmark } from "../target/checkpoint-store.ts";
+import { isWithoutBinlog } from "../target/target-errors.ts";
+import { isLaterFile } from "./core/binlog-names.ts";
 import type { LogOrder } from "./core/log-order.ts";
 import type { RowWarnings } from "./row-warnings.ts";
 import { fileOfLossyCrash } from "./source-crash.ts";
@@ -77,6 +78,14 @@ export class LogWatch {
       if (order.by === "file" || (await this.#reuses([applied, ...watermarks], log, "before", signal)))
         throw dmErrors.logReset([formatPosition(applied)]);
     }
+    if (known?.owner === log.owner && order.by === "gtid" && !log.files.some(({ file }) => file === known.file)) {
+      // The file that would tell is purged, so all that was logged up to it must lie before the present binlog.
+      const purged = [this.#options.applied(), ...watermarks].filter(
+        ({ file }) => file !== "" && compareBinlogFiles(file, known.file) <= 0,
+      );
+      if (purged[0] !== undefined && (await this.#reuses(purged, log, "before", signal)))
+        throw dmErrors.logReset([formatPosition(purged[0])]);
+    }
     const beyond = watermarks.filter((mark) => comparePositions(mark, { file: now.file, offset: now.sizeBytes, gtidSet: null }) > 0);
     if (beyond[0] !== undefined && (order.by === "file" || (await this.#reuses(beyond, log, "through", signal))))
       throw dmErrors.logReset([formatPosition(beyond[0])]);
@@ -123,6 +132,8 @@ export class LogWatch {
         signal.throwIfAborted();
         // The stream decides whether the source is lost.
         if (!isServerFault(error) || dmErrors.logReset.is(error)) throw error;
+        // MariaDB turns its binlog off when it cannot begin a new file, and the stream just falls silent.
+        if (isWithoutBinlog(error)) throw error;
         world.log.debug("the source's binlog is checked later", { error });
       }
     }
@@ -186,8 +197,7 @@ export class LogWatch {
   async #continues(log: SourceLog, known: Landmark, now: Landmark, signal: AbortSignal): Promise<boolean> {
     const same = log.files.find(({ file }) => file === known.file);
     // Purged, unless the binlog has a new name, under which MariaDB numbers its GTIDs from 1 again.
-    const [base, knownBase] = [now, known].map(({ file }) => parseBinlogFileName(file)?.base);
-    if (same === undefined) return base === knownBase && compareBinlogFiles(now.file, known.file) > 0;
+    if (same === undefined) return isLaterFile(known.file, now.file);
     // A crash may take away an end that was not durable yet, and that no replica was sent.
     const applied = this.#options.applied();
     if (applied.file === known.file && same.sizeBytes < Math.min(known.sizeBytes, applied.offset)) return false;

@@ -4,9 +4,7 @@ import type { SubtaskConfig } from "../config/subtask-config.ts";
 import { dmErrors, isServerFault } from "../errors.ts";
 import { storeWarning } from "../target/row-warning-store.ts";
 import { openTarget, type TargetConfig } from "../target/target.ts";
-import { refusalIn } from "../target/target-errors.ts";
-
-const noBinlog = 1381;
+import { isWithoutBinlog } from "../target/target-errors.ts";
 
 /** Stores a warning if that is why replication has failed. */
 export async function warnOfMissingBinlog(
@@ -15,7 +13,7 @@ export async function warnOfMissingBinlog(
   failure: unknown,
   signal: AbortSignal,
 ): Promise<void> {
-  if (refusalIn(failure)?.errno !== noBinlog) return;
+  if (!isWithoutBinlog(failure)) return;
   try {
     await using target = await openTarget(world, to, { role: "sync", worker, signal });
     await storeWarning({ world, target, config }, "no binlog", dmErrors.ranWithoutBinlog([]), signal);

@@ -1,5 +1,5 @@
 /** Sources whose GTIDs stop telling where a task stands. */
-import { mkdtempDisposable } from "node:fs/promises";
+import { mkdir, mkdtempDisposable, rmdir } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { type DatabaseServer, startMariadb, startMysql } from "@skein/servers";
 import { afterAll, beforeAll, expect, test } from "vitest";
@@ -78,4 +78,39 @@ test("a MariaDB that numbers its transactions anew under another binlog name sto
   await using after = await startMariadb(world, { ...options, port: before.port, settings: { "log-bin": "renamed" } });
   await after.sql(Array.from({ length: 50 }, (_, at) => `INSERT d.t VALUES (${100 + at})`).join(";"));
   await expect(catchUp(config)).rejects.toMatchObject({ code: 36155 });
+});
+
+test.each([
+  ["is purged", "FLUSH LOGS; INSERT d.t VALUES (2)", null],
+  [
+    "is reset and purged",
+    `RESET MASTER; FLUSH LOGS; ${Array.from({ length: 50 }, (_, at) => `INSERT d.t VALUES (${100 + at})`).join(";")}`,
+    36155,
+  ],
+])("while a task is paused, the file of its checkpoint %s", async (_, sql, code) => {
+  await using source = await startMariadb(world, { gtid: true });
+  const config = await pausedAfter(source, "DO 0");
+  await source.sql(sql);
+  // The server keeps a file until its transactions are durable and its replicas have left it.
+  const purge = () => source.sql("PURGE BINARY LOGS TO 'mysql-bin.000002'").then(() => source.sql("SHOW BINARY LOGS"));
+  await expect.poll(purge, { timeout: 30_000 }).toHaveLength(1);
+  if (code === null) expect(await doubtsOf(config)).toEqual([]);
+  else await expect(catchUp(config)).rejects.toMatchObject({ code });
+});
+
+test("a MariaDB that turns its binlog off after a failed rotation leaves a warning", async () => {
+  await using folder = await mkdtempDisposable(`${tmpdir()}/skein-seams-`);
+  await using source = await startMariadb(world, { dataFolder: `${folder.path}/data`, gtid: true });
+  const config = await pausedAfter(source, "DO 0");
+  const running = start(config);
+  await synced(running, config);
+  const index = await source.sql("SELECT @@log_bin_index AS path");
+  const obstacle = `${index[0]?.["path"]}`.replace(/index$/, "~rec~");
+  await mkdir(obstacle);
+  await expect(source.sql("FLUSH BINARY LOGS")).rejects.toThrow();
+  expect(String((await running.ended).error)).toContain("binary logging");
+  await source.stop();
+  await rmdir(obstacle);
+  await source.restart();
+  expect(await doubtsOf(config)).toContainEqual(expect.objectContaining({ code: 36199 }));
 });

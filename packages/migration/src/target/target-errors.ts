@@ -31,6 +31,7 @@ const duplicateEntry = 1062;
 const unknownSchema = 1049;
 const unknownColumn = 1054;
 const unknownTable = 1146;
+const noBinlog = 1381;
 
 /** A server's refusal, whether it was thrown as it is or as the cause of a coded error. */
 export function refusalIn(error: unknown): MysqlServerError | null {
@@ -50,6 +51,8 @@ export function isMissingTable(error: unknown): boolean {
 }
 
 export const isMissingColumn = (error: unknown): boolean => refusalIn(error)?.errno === unknownColumn;
+
+export const isWithoutBinlog = (error: unknown): boolean => refusalIn(error)?.errno === noBinlog;
 
 /** The account lacks a privilege on a schema, a table or a column. */
 export const isDenied = (error: unknown): boolean => [1044, 1142, 1143].includes(refusalIn(error)?.errno ?? 0);

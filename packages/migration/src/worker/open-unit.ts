@@ -1,6 +1,6 @@
 /** The units of this build, as a worker opens them. */
 
-import { MysqlServerError, openConnection, quoteIdentifier, quoteTable, quoteText } from "@skein/mysql";
+import { openConnection, quoteIdentifier, quoteTable, quoteText } from "@skein/mysql";
 import { loadCopyState } from "../copy/copy-store.ts";
 import { createCopyUnit } from "../copy/copy-unit.ts";
 import { createDumpUnit } from "../copy/dump-unit.ts";
@@ -11,7 +11,7 @@ import { openReplication } from "../live/replication.ts";
 import { Supervisor } from "../live/supervisor.ts";
 import { hasStartPosition } from "../sync/start-point.ts";
 import { createSyncUnit } from "../sync/sync-unit.ts";
-import { codedTargetError } from "../target/target-errors.ts";
+import { codedTargetError, isMissingTable } from "../target/target-errors.ts";
 import type { Unit } from "../unit.ts";
 import type { StepKind } from "./core/subtask.ts";
 import type { FirstStep, OpenUnit, SyncControl, UnitContext } from "./unit-context.ts";
@@ -97,7 +97,7 @@ async function hasRecord({ world, config, signal }: UnitContext, suffix: string,
   } catch (error) {
     signal.throwIfAborted();
     // No meta schema, or no table: nothing has run yet.
-    if (error instanceof MysqlServerError && (error.errno === 1146 || error.errno === 1049)) return false;
+    if (isMissingTable(error)) return false;
     throw codedTargetError(error, "the checkpoint");
   }
 }

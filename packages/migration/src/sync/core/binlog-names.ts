@@ -1,0 +1,15 @@
+/** A source that is restarted with another `log_bin` gives its files a new base name. */
+import { compareBinlogFiles, parseBinlogFileName } from "@skein/mysql";
+
+const baseOf = (file: string) => parseBinlogFileName(file)?.base;
+
+/** Under the same name. */
+export function isLaterFile(file: string, other: string): boolean {
+  return baseOf(file) === baseOf(other) && compareBinlogFiles(other, file) > 0;
+}
+
+/** Positions are ordered by their files' names, so all changes under a name that sorts earlier would count as applied. */
+export function isRenamedBack(file: string, nextFile: string): boolean {
+  const [own, next] = [baseOf(file), baseOf(nextFile)];
+  return own !== undefined && next !== undefined && own !== next && compareBinlogFiles(nextFile, file) < 0;
+}
