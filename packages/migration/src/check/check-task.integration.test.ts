@@ -342,6 +342,15 @@ describe.each([
     expect((await problemsOf(at("mysql-bin.000001", 4))).join("\n")).not.toContain("meta position");
   });
 
+  test("a database that is only named like a system database is reported as left out", async () => {
+    await server.sql("CREATE DATABASE Sys; CREATE TABLE Sys.users (id INT PRIMARY KEY)");
+    const findings = async (...schemas: string[]) => (await problemsOf(subtask({ blockAllowList: only(...schemas) }))).join("\n");
+    const [selected, unselected] = [await findings("s*"), await findings("shop")];
+    await server.sql("DROP DATABASE Sys");
+    expect(selected.match(/`\w+` has the name of a system database/g)).toEqual(["`Sys` has the name of a system database"]);
+    expect(unselected).not.toContain("system database");
+  });
+
   test("a start time replaces the start position; one after the last event fails as 20057 does", async () => {
     const lost = { binlogName: "mysql-bin.999999", binlogPos: 4, binlogGtid: "" };
     const check = async (startTime: string, meta: typeof lost | null) =>

@@ -4,27 +4,28 @@
  */
 
 import { isCodedError, timeLimit, type World } from "@skein/base";
-import {
-  type Connection,
-  MysqlConnectionError,
-  MysqlServerError,
-  openBinlogStream,
-  parseGtidSet,
-  quoteTable,
-  type TableDefinition,
-} from "@skein/mysql";
+import { type Connection, MysqlConnectionError, MysqlServerError, quoteTable, type TableDefinition } from "@skein/mysql";
 import type { SubtaskConfig } from "../config/subtask-config.ts";
 import { parseExtraArguments } from "../copy/core/extra-args.ts";
 import { leanestRowImage, logsEveryCascade } from "../copy/source.ts";
-import { endpointOf } from "../endpoint.ts";
 import { dmErrors } from "../errors.ts";
 import { routedTables } from "../filter/core/table-selection.ts";
 import { nameFolding, readServerDefaults } from "../sync/server-defaults.ts";
 import { hasStartPosition } from "../sync/start-point.ts";
-import { positionAtTime } from "../sync/start-time.ts";
+import { isDenied, isMissingTable } from "../target/target-errors.ts";
 import { readBinlogFilter } from "./binlog-filter.ts";
 import { lackingForCopy } from "./core/copy-privileges.ts";
-import { type CheckProblem, type CheckReport, type CheckResult, checkHead, detailOf, passedText, reportOf } from "./core/report.ts";
+import {
+  type CheckProblem,
+  type CheckReport,
+  type CheckResult,
+  checkHead,
+  detailOf,
+  fail,
+  passedText,
+  reportOf,
+  warn,
+} from "./core/report.ts";
 import { autoIncrementProblems, shardProblems } from "./core/structure.ts";
 import { untestedVersion } from "./core/tested-versions.ts";
 import { dumperProblems, unevenSelection } from "./dumper-settings.ts";
@@ -34,6 +35,7 @@ import { replicatedChangeProblems } from "./replicated-changes.ts";
 import { checkRowImages, readTablePairs } from "./row-image-check.ts";
 import { collidingKeys } from "./shard-keys.ts";
 import { open, readGrants, readSource, type Source, unreadableSchemas, variable } from "./source-facts.ts";
+import { positionProblems } from "./start-position.ts";
 import { structureProblems } from "./structure-check.ts";
 import {
   cutoverRisks,
@@ -68,9 +70,6 @@ export interface CheckOptions {
 }
 
 const checkTimeMsMax = 30 * 60_000;
-const positionTimeMsMax = 15_000;
-/** To look a time up, two binlog files are read through. */
-const startTimeMsMax = 5 * 60_000;
 
 /**
  * Throws coded errors when a server cannot be asked at all: 10001 (scope upstream or downstream), 26001 for tables that
@@ -107,8 +106,6 @@ interface Item {
 const doesDump = ({ mode }: SubtaskConfig) => mode === "all" || mode === "full" || mode === "dump";
 const doesLoad = ({ mode }: SubtaskConfig) => mode === "all" || mode === "full" || mode === "load" || mode === "load&sync";
 const doesSync = ({ mode }: SubtaskConfig) => mode === "all" || mode === "incremental" || mode === "load&sync";
-const fail = (text: string): CheckProblem[] => [{ severity: "fail", short_error: text }];
-const warn = (text: string): CheckProblem[] => [{ severity: "warn", short_error: text }];
 
 async function runChecks(
   world: World,
@@ -362,43 +359,6 @@ function sourceItems(world: World, source: Source, target: Connection, startTime
   return items;
 }
 
-async function positionProblems(
-  world: World,
-  { subtask, connection }: Source,
-  { meta, startTime }: { readonly meta: SubtaskConfig["meta"]; readonly startTime: string },
-  signal: AbortSignal,
-): Promise<readonly CheckProblem[]> {
-  const limitMs = startTime === "" ? positionTimeMsMax : startTimeMsMax;
-  using limit = timeLimit(world.clock, limitMs, [signal]);
-  try {
-    const endpoint = endpointOf(subtask.from);
-    const serverId = 429_496_729 + world.random.below(100_000);
-    if (startTime !== "") {
-      await positionAtTime(world, startTime, { connection, endpoint, serverId, retryCountMax: 0 }, limit.signal);
-      return [];
-    }
-    if (meta === null) return [];
-    const gtidSet = meta.binlogGtid === "" || !subtask.enableGtid ? null : parseGtidSet(meta.binlogGtid, connection.flavor);
-    const stream = openBinlogStream(world, endpoint, {
-      serverId,
-      start: { file: meta.binlogName, offset: meta.binlogPos === 0 ? 4 : meta.binlogPos, gtidSet },
-      untilEnd: true,
-      retryCountMax: 0,
-      signal: limit.signal,
-    });
-    for await (const _events of stream) break;
-    return [];
-  } catch (error) {
-    signal.throwIfAborted();
-    if (limit.isOver) return fail(`the source did not send the start position within ${limitMs / 1000} seconds`);
-    const { cause } = error as Error;
-    if (cause instanceof MysqlServerError) return fail(`ERROR ${cause.errno} (${cause.sqlState}): ${cause.serverMessage}`);
-    if (error instanceof Error)
-      return fail(isCodedError(error) ? `${error.detail}${error.rawCause === "" ? "" : `: ${error.rawCause}`}` : error.message);
-    throw error;
-  }
-}
-
 async function dumpPrivilegeProblems(source: Source, signal: AbortSignal): Promise<readonly CheckProblem[]> {
   const { subtask, connection, grants, tables } = source;
   const { consistency } = parseExtraArguments(subtask.dumper.extraArgs);
@@ -469,16 +429,17 @@ function structureItems(
         const continues = doesLoad(first.subtask) && !removesMeta;
         const former = continues ? started.filter(({ name }) => name === first.subtask.name) : [];
         const replicates = doesSync(first.subtask);
-        const problems = await structureProblems(sources, target, { isFresh, continues, replicates, former }, signal);
+        const targetDefaults = await readServerDefaults(target, signal);
+        const problems = await structureProblems(sources, target, { isFresh, continues, replicates, former, targetDefaults }, signal);
         for (const [name, { length }] of shardMode === "" && doesSync(first.subtask) ? groups : [])
           if (length > 1)
             problems.push(...warn(`${length} tables are merged into ${name}: without \`shard-mode\`, a schema change of one affects all`));
         const others = await tasksOfTarget(first.subtask, [...started, ...stopped], target, signal);
-        const fold = nameFolding(await readServerDefaults(target, signal));
+        const fold = nameFolding(targetDefaults);
         const ofTask =
           first.subtask.mode === "dump" ? [] : sources.flatMap((source) => overlapRisks(source, others.filter(doesSync), fold));
+        if (replicates) ofTask.push(...(await mergeRisks(world, sources, others, target, fold, signal)));
         for (const source of sources) {
-          if (replicates) ofTask.push(...(await mergeRisks(world, source, others, target, fold, signal)));
           problems.unshift(...(await ownSourceFaults(world, source, target, signal)).flatMap(({ message }) => fail(message)));
           problems.unshift(...(await ownSqlProblems(source, target, signal)));
           if (source.subtask.mode === "all") problems.unshift(...unevenSelection(source));
@@ -532,7 +493,7 @@ async function hasCheckpoint({ metaSchema, name }: SubtaskConfig, target: Connec
     await target.query(`SELECT 1 FROM ${quoteTable(metaSchema, `${name}_syncer_checkpoint`)} LIMIT 1`, signal);
     return true;
   } catch (error) {
-    if (error instanceof MysqlServerError && [1044, 1049, 1142, 1146].includes(error.errno)) return false;
+    if (isMissingTable(error) || isDenied(error)) return false;
     throw error;
   }
 }

@@ -5,7 +5,7 @@ import { takesSequences } from "../copy/core/row-rules.ts";
 import { listTables } from "../copy/source.ts";
 import { dmErrors } from "../errors.ts";
 import { selectionOf } from "../filter/core/table-selection.ts";
-import { readServerDefaults } from "../sync/server-defaults.ts";
+import { readServerDefaults, type ServerDefaults } from "../sync/server-defaults.ts";
 import { collationRisks, collationsOf } from "./core/collation-risks.ts";
 import { storageRisks } from "./core/storage-risks.ts";
 import { knownCollations, type RoutedSchema } from "./schema-defaults.ts";
@@ -15,18 +15,19 @@ interface Migrated {
   /** The tables that the target does not have yet. */
   readonly created: readonly TableDefinition[];
   readonly schemas: readonly RoutedSchema[];
+  readonly targetDefaults: ServerDefaults;
 }
 
 export async function serverRisks(
   sources: readonly Source[],
   target: Connection,
-  { created, schemas }: Migrated,
+  { created, schemas, targetDefaults }: Migrated,
   signal: AbortSignal,
 ): Promise<CodedError[]> {
   const risks: CodedError[] = [];
-  const ignoresCase = async (server: Connection) => (await readServerDefaults(server, signal)).lowerCaseTableNames !== 0;
-  for (const { subtask, connection } of (await ignoresCase(target)) ? [] : sources)
-    if (await ignoresCase(connection)) risks.push(dmErrors.caseSensitiveTarget([subtask.sourceId]));
+  const ignoresCase = ({ lowerCaseTableNames }: ServerDefaults) => lowerCaseTableNames !== 0;
+  for (const { subtask, connection } of ignoresCase(targetDefaults) ? [] : sources)
+    if (ignoresCase(await readServerDefaults(connection, signal))) risks.push(dmErrors.caseSensitiveTarget([subtask.sourceId]));
   for (const source of takesSequences(target) ? [] : sources) risks.push(...(await omittedSequences(source, signal)));
   for (const source of target.flavor === "mariadb" ? [] : sources) risks.push(...(await omittedComments(source, signal)));
   const collations = [...created.flatMap(collationsOf), ...schemas.map(({ collation }) => collation)];

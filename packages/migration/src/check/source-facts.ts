@@ -15,12 +15,14 @@ import { endpointOf } from "../endpoint.ts";
 import { dmErrors } from "../errors.ts";
 import { compilePattern } from "../filter/core/name-pattern.ts";
 import { createOnlineTables } from "../filter/core/online-ddl.ts";
-import { createTableFilter } from "../filter/core/table-filter.ts";
+import { createListFilter, createTableFilter, isSystemSchema } from "../filter/core/table-filter.ts";
 import { selectionOf } from "../filter/core/table-selection.ts";
 import { mayRead } from "../live/servers.ts";
 import { type Grants, parseGrants } from "./core/grants.ts";
 
 const structuresAtOnce = 32;
+/** As MySQL and MariaDB spell theirs. */
+const ownSchemas = new Set(["mysql", "information_schema", "performance_schema", "sys"]);
 const tableNamesSql =
   "SELECT TABLE_SCHEMA, TABLE_NAME FROM information_schema.TABLES WHERE TABLE_TYPE IN ('BASE TABLE', 'SYSTEM VERSIONED') ORDER BY TABLE_SCHEMA, TABLE_NAME";
 
@@ -30,6 +32,8 @@ export interface Source {
   readonly tables: readonly SourceTable[];
   /** Shadow tables of an online DDL in progress. */
   readonly shadowTables: readonly string[];
+  /** A user's databases that the task would select if they were not named like system databases, such as `Sys`. */
+  readonly likeSystemSchemas: readonly string[];
   readonly grants: Grants;
 }
 
@@ -76,8 +80,13 @@ export async function readSource(subtask: SubtaskConfig, connection: Connection,
       seen.set(key, quoteTable(schema, table));
     }
   }
+  const lists = createListFilter(subtask.blockAllowList, subtask);
+  const leftOut = (connection.isTiDB ? [] : (rows as [string, string][])).filter(
+    ([schema, table]) => isSystemSchema(schema) && !ownSchemas.has(schema) && lists.tableAllowed(schema, table),
+  );
+  const likeSystemSchemas = [...new Set(leftOut.map(([schema]) => schema))];
   const tables = await withoutDropped(await readTables(connection, names, signal), connection, signal);
-  return { subtask, connection, tables, shadowTables, grants: await readGrants(connection, signal) };
+  return { subtask, connection, tables, shadowTables, likeSystemSchemas, grants: await readGrants(connection, signal) };
 }
 
 /** Applications drop tables during the checks. Only one that is still listed and cannot be read is a problem. */

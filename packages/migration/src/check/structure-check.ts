@@ -1,13 +1,13 @@
 /** The precheck of each table: its definition on both servers, the rules that name it, and what the target already has in it. */
 
-import { type Connection, quoteTable, type TableDefinition } from "@skein/mysql";
+import { type Connection, quoteIdentifier, quoteTable, type TableDefinition } from "@skein/mysql";
 import type { SubtaskConfig } from "../config/subtask-config.ts";
 import { whereOf } from "../copy/core/extra-args.ts";
 import { logsCascades } from "../copy/source.ts";
 import { dmErrors } from "../errors.ts";
 import { routedTables, selectionOf } from "../filter/core/table-selection.ts";
 import { updatingParents } from "../sync/core/foreign-key-roles.ts";
-import { commentVersion, nameFolding, readServerDefaults } from "../sync/server-defaults.ts";
+import { commentVersion, nameFolding, type ServerDefaults } from "../sync/server-defaults.ts";
 import { crossShardCascades } from "../target/core/definition-differences.ts";
 import { isSkeinServer } from "../target/skein-server.ts";
 import { createFilterRisks } from "./core/filter-risks.ts";
@@ -35,6 +35,9 @@ import { begunTables, earlierCopyRisks, leftoverRisks, outsideChildRisks, writte
 
 const warning = ({ message }: { readonly message: string }): CheckProblem => ({ severity: "warn", short_error: message });
 
+const describeLeftOut = (schema: string) =>
+  `${quoteIdentifier(schema)} has the name of a system database, so it is not migrated; move its tables to another database, or copy them by hand`;
+
 interface Start {
   /** The task is about to copy its tables from the beginning. */
   readonly isFresh: boolean;
@@ -43,12 +46,13 @@ interface Start {
   readonly replicates: boolean;
   /** Its started subtasks, if it is updated. */
   readonly former: readonly SubtaskConfig[];
+  readonly targetDefaults: ServerDefaults;
 }
 
 export async function structureProblems(
   sources: readonly Source[],
   target: Connection,
-  { isFresh, continues, replicates, former }: Start,
+  { isFresh, continues, replicates, former, targetDefaults }: Start,
   signal: AbortSignal,
 ): Promise<CheckProblem[]> {
   const problems: CheckProblem[] = [];
@@ -71,7 +75,11 @@ export async function structureProblems(
       problems.push(
         warning({ message: `${entry} at ${subtask.from.host}:${subtask.from.port}; check its spelling and the account's privileges` }),
       );
-    problems.push(...[...overruledEntries(source), ...routeRisks(subtask, tables)].map((message) => warning({ message })));
+    problems.push(
+      ...[...overruledEntries(source), ...source.likeSystemSchemas.map(describeLeftOut), ...routeRisks(subtask, tables)].map((message) =>
+        warning({ message }),
+      ),
+    );
     const definitions = tables.flatMap(({ definition }) => definition ?? []);
     if (replicates) problems.push(...rowFilterProblems(subtask, definitions));
     const routed = routedTables(source);
@@ -136,7 +144,7 @@ export async function structureProblems(
       );
     }
   }
-  const fold = nameFolding(await readServerDefaults(target, signal));
+  const fold = nameFolding(targetDefaults);
   const { sameTables, programs } = await writtenTableRisks(target, new Set(written.keys()), fold, signal);
   for (const { message } of sameTables) problems.push({ severity: "fail", short_error: message });
   const contents = [...missedCascadeRisks(links), ...programs];
@@ -149,7 +157,7 @@ export async function structureProblems(
   if (isFresh || continues) contents.push(...(await strayTableRisks(sources, isFresh ? null : former, target, fold, signal)));
   contents.push(...(await schemaRisks(target, schemas, fold, signal)));
   if (sources.some(({ subtask }) => subtask.mode !== "dump"))
-    contents.push(...(await serverRisks(sources, target, { created, schemas }, signal)));
+    contents.push(...(await serverRisks(sources, target, { created, schemas, targetDefaults }, signal)));
   // First, since the report shows only the first warnings.
   return [...contents.map(warning), ...problems];
 }

@@ -82,15 +82,36 @@ export async function skippedLogRisks(
   target: Connection,
   signal: AbortSignal,
 ): Promise<CodedError[]> {
-  const known = await rowsOrNone(
-    target,
-    `SELECT id, binlog_name, binlog_pos FROM ${metaName(subtask, "syncer_checkpoint")} WHERE is_global`,
-    signal,
-  );
-  return known.flatMap(([id, file, offset]) => {
-    const isSame = placed.some(({ sourceId, meta }) => sourceId === id && meta?.binlogName === file && meta?.binlogPos === Number(offset));
-    return isSame ? [] : dmErrors.checkpointForgotten([id ?? "", `(${file}, ${offset})`]);
-  });
+  const starts = placed.map(({ sourceId, meta }) => ({ source: sourceId, file: meta?.binlogName, offset: meta?.binlogPos }));
+  return forgottenCheckpoints(await readCheckpointPlaces(subtask, target, signal), starts);
+}
+
+export interface CheckpointPlace {
+  readonly source: string;
+  readonly file: string;
+  readonly offset: number;
+}
+
+/** Of all sources of the task. */
+export async function readCheckpointPlaces(subtask: SubtaskConfig, target: Server, signal: AbortSignal): Promise<CheckpointPlace[]> {
+  const sql = `SELECT id, binlog_name, binlog_pos FROM ${metaName(subtask, "syncer_checkpoint")} WHERE is_global`;
+  return (await rowsOrNone(target, sql, signal)).map(([source, file, offset]) => ({
+    source: source ?? "",
+    file: file ?? "",
+    offset: Number(offset),
+  }));
+}
+
+/** Warns of each checkpoint that is not among the `starts`. */
+export function forgottenCheckpoints(
+  checkpoints: readonly CheckpointPlace[],
+  starts: readonly { readonly source: string; readonly file: string | undefined; readonly offset: number | undefined }[],
+): CodedError[] {
+  return checkpoints
+    .filter(
+      ({ source, file, offset }) => !starts.some((start) => start.source === source && start.file === file && start.offset === offset),
+    )
+    .map(({ source, file, offset }) => dmErrors.checkpointForgotten([source, `(${file}, ${offset})`]));
 }
 
 /** For an `incremental` task that begins at the present: stopped tasks that have replicated its tables, as under its former name. */
@@ -217,19 +238,18 @@ export function overlapRisks(origin: Source, others: readonly SubtaskConfig[], f
 /** Tables that one of the other tasks fills from another source table. */
 export async function mergeRisks(
   world: World,
-  origin: Source,
+  origins: readonly Source[],
   others: readonly SubtaskConfig[],
   target: Connection,
   fold: NameFolding,
   signal: AbortSignal,
 ) {
-  const { sourceId } = origin.subtask;
-  const routed = routedTables(origin);
+  const routed = origins.flatMap((origin) => routedTables(origin).map((table) => ({ ...table, sourceId: origin.subtask.sourceId })));
   const risks: CodedError[] = [];
   for (const other of others) {
     const filled = new Set((await filledTables(world, other, target, signal)).map(fold));
     const { filter } = selectionOf(other);
-    const own = routed.filter(({ schema, table }) => other.sourceId !== sourceId || !filter.tableAllowed(schema, table));
+    const own = routed.filter(({ sourceId, schema, table }) => other.sourceId !== sourceId || !filter.tableAllowed(schema, table));
     for (const table of new Set(own.map(({ route }) => quoteTable(route.schema, route.table))))
       if (filled.has(fold(table))) risks.push(dmErrors.mergedWithTask([table, other.name]));
   }

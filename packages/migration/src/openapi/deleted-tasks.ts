@@ -1,19 +1,13 @@
 /** Deleting a task drops its checkpoints. Their positions are remembered for a while, since clients often create the task again. */
 import { timeLimit } from "@skein/base";
 import { textOf } from "@skein/metastore";
+import { type CheckpointPlace, forgottenCheckpoints, readCheckpointPlaces } from "../check/target-contents.ts";
 import type { SubtaskConfig } from "../config/subtask-config.ts";
-import { dmErrors } from "../errors.ts";
-import { connect, metaName, rowsIfThere } from "../live/servers.ts";
+import { connect } from "../live/servers.ts";
 import { keys } from "../wire/keys.ts";
 import type { ApiTask } from "./api-task.ts";
 import type { ApiContext } from "./ask-master.ts";
 import { subtaskConfigs } from "./stored-tasks.ts";
-
-interface Checkpoint {
-  readonly source: string;
-  readonly file: string;
-  readonly offset: number;
-}
 
 const rememberedSeconds = 30 * 86_400;
 
@@ -32,9 +26,7 @@ export async function dropMeta(context: ApiContext, yaml: string, signal: AbortS
 
 async function remember({ world, store }: ApiContext, subtask: SubtaskConfig, signal: AbortSignal): Promise<void> {
   await using target = await connect(world, subtask.to, signal);
-  const sql = `SELECT id, binlog_name, binlog_pos FROM ${metaName(subtask, "syncer_checkpoint")} WHERE is_global`;
-  const rows = (await rowsIfThere(target, sql, signal)) ?? [];
-  const checkpoints = rows.map(([source = "", file = "", offset]): Checkpoint => ({ source, file, offset: Number(offset) }));
+  const checkpoints = await readCheckpointPlaces(subtask, target, signal);
   if (checkpoints.length === 0) return;
   const { id } = await store.grantLease(rememberedSeconds);
   await store.put(keys.deletedTask(subtask.name), JSON.stringify(checkpoints), { lease: id });
@@ -47,9 +39,11 @@ export async function takeDeletedCheckpoints({ store }: ApiContext, task: ApiTas
   if (item === null) return [];
   await store.delete({ key });
   if (task.task_mode.toLowerCase() !== "incremental") return [];
-  return (JSON.parse(textOf(item)) as Checkpoint[]).flatMap(({ source, file, offset }) => {
-    const start = task.source_config.source_conf.find(({ source_name }) => source_name === source);
-    if (start === undefined || (start.binlog_name === file && start.binlog_pos === offset)) return [];
-    return dmErrors.checkpointForgotten([source, `(${file}, ${offset})`]).message;
-  });
+  const starts = task.source_config.source_conf.map((each) => ({
+    source: each.source_name,
+    file: each.binlog_name,
+    offset: each.binlog_pos,
+  }));
+  const kept = (JSON.parse(textOf(item)) as CheckpointPlace[]).filter(({ source }) => starts.some((start) => start.source === source));
+  return forgottenCheckpoints(kept, starts).map(({ message }) => message);
 }

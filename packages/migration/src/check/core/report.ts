@@ -69,3 +69,6 @@ export function passedText(report: CheckReport): string {
   if (report.summary.warning === 0) return "pre-check is passed. ";
   return `${checkHead}: no errors but some warnings\n    \tdetail: ${detailOf(report)}`;
 }
+
+export const fail = (text: string): CheckProblem[] => [{ severity: "fail", short_error: text }];
+export const warn = (text: string): CheckProblem[] => [{ severity: "warn", short_error: text }];

@@ -23,6 +23,13 @@ export function isSystemSchema(schema: string): boolean {
 }
 
 export function createTableFilter(rules: TableFilterRules, options: { readonly caseSensitive: boolean }): TableFilter {
+  const lists = createListFilter(rules, options);
+  const schemaAllowed = memoize((schema) => !isSystemSchema(schema) && lists.schemaAllowed(schema));
+  return { schemaAllowed, tableAllowed: memoizePair((schema, table) => schemaAllowed(schema) && lists.tableAllowed(schema, table)) };
+}
+
+/** What the lists alone say, also of system schemas. */
+export function createListFilter(rules: TableFilterRules, options: { readonly caseSensitive: boolean }): TableFilter {
   const compile = (text: string) => compilePattern(text, options.caseSensitive);
   const compileTables = (patterns: readonly TablePattern[]) =>
     patterns.map(({ schema, table }) => ({ schema: compile(schema), table: table === "" ? null : compile(table) }));
@@ -36,16 +43,15 @@ export function createTableFilter(rules: TableFilterRules, options: { readonly c
     patterns.some((pattern) => pattern.schema.matches(schema) && (pattern.table === null || pattern.table.matches(table)));
 
   const schemaAllowed = (schema: string) => {
-    if (isSystemSchema(schema)) return false;
     const isOfSchema = (pattern: { readonly schema: NamePattern }) => pattern.schema.matches(schema);
     if (doTables.length > 0 ? !doTables.some(isOfSchema) : ignoredWhole.some(isOfSchema)) return false;
     return doDbs.length > 0 ? any(doDbs, schema) : !any(ignoreDbs, schema);
   };
-  const decide = (schema: string, table: string) => {
+  const tableAllowed = (schema: string, table: string) => {
     if (!schemaAllowed(schema)) return false;
     return doTables.length > 0 ? anyTable(doTables, schema, table) : !anyTable(ignoreTables, schema, table);
   };
-  return { schemaAllowed: memoize(schemaAllowed), tableAllowed: memoizePair(decide) };
+  return { schemaAllowed, tableAllowed };
 }
 
 const memoMax = 100_000;

@@ -59,14 +59,9 @@ export function taskFileCommands(
           const isRestored = request["isRestored"] === true;
           const removesMeta = request["removeMeta"] === true || task.shape["remove-meta"];
           if (request["isImport"] === true && !removesMeta) await refuseCutOver(context.world, clear, signal);
-          const check = await parts.checkTask(isRestored ? [] : clear, {
-            errorCount: 10,
-            warnCount: 10,
-            startTime,
-            removesMeta,
-            ...subtasksIn(leader),
-            signal,
-          });
+          const check = isRestored
+            ? { passed: true, text: "" }
+            : await parts.checkTask(clear, { errorCount: 10, warnCount: 10, startTime, removesMeta, ...subtasksIn(leader), signal });
           if (!check.passed) return { result: false, msg: "", sources: [], checkResult: check.text };
           for (const each of withUntil(clear, text(request, "until"))) await checkUntil(context.world, each, signal);
           const isNew = sourcesOfTask(leader.state, task.name).length === 0;

@@ -1,0 +1,66 @@
+/** The precheck of where an `incremental` task is told to begin. */
+import { isCodedError, timeLimit, type World } from "@skein/base";
+import { type GtidSet, MysqlServerError, openBinlogStream, parseGtidSet } from "@skein/mysql";
+import type { SubtaskConfig } from "../config/subtask-config.ts";
+import { endpointOf } from "../endpoint.ts";
+import { endOfLog } from "../relay/source-log.ts";
+import { positionAtTime } from "../sync/start-time.ts";
+import { type CheckProblem, fail, warn } from "./core/report.ts";
+import type { Source } from "./source-facts.ts";
+
+const positionTimeMsMax = 15_000;
+/** To look a time up, two binlog files are read through. */
+const startTimeMsMax = 5 * 60_000;
+
+export async function positionProblems(
+  world: World,
+  { subtask, connection }: Source,
+  { meta, startTime }: { readonly meta: SubtaskConfig["meta"]; readonly startTime: string },
+  signal: AbortSignal,
+): Promise<readonly CheckProblem[]> {
+  const limitMs = startTime === "" ? positionTimeMsMax : startTimeMsMax;
+  using limit = timeLimit(world.clock, limitMs, [signal]);
+  try {
+    const endpoint = endpointOf(subtask.from);
+    const serverId = 429_496_729 + world.random.below(100_000);
+    if (startTime !== "") {
+      await positionAtTime(world, startTime, { connection, endpoint, serverId, retryCountMax: 0 }, limit.signal);
+      return [];
+    }
+    if (meta === null) return [];
+    const gtidSet = meta.binlogGtid === "" || !subtask.enableGtid ? null : parseGtidSet(meta.binlogGtid, connection.flavor);
+    const stream = openBinlogStream(world, endpoint, {
+      serverId,
+      start: { file: meta.binlogName, offset: meta.binlogPos === 0 ? 4 : meta.binlogPos, gtidSet },
+      untilEnd: true,
+      retryCountMax: 0,
+      signal: limit.signal,
+    });
+    for await (const _events of stream) break;
+    return gtidSet === null ? [] : omittedOrigins(gtidSet, (await endOfLog(connection, limit.signal)).gtidSet);
+  } catch (error) {
+    signal.throwIfAborted();
+    if (limit.isOver) return fail(`the source did not send the start position within ${limitMs / 1000} seconds`);
+    const { cause } = error as Error;
+    if (cause instanceof MysqlServerError) return fail(`ERROR ${cause.errno} (${cause.sqlState}): ${cause.serverMessage}`);
+    if (error instanceof Error)
+      return fail(isCodedError(error) ? `${error.detail}${error.rawCause === "" ? "" : `: ${error.rawCause}`}` : error.message);
+    throw error;
+  }
+}
+
+/** A set that was copied in part, or from a single event, says that nothing of the other domains or servers is applied. */
+function omittedOrigins(start: GtidSet, logged: GtidSet | null): CheckProblem[] {
+  const originsOf = (set: GtidSet | null) =>
+    set === null
+      ? []
+      : set.flavor === "mysql"
+        ? set.sources.map((source) => `server ${source}`)
+        : set.gtids.map(({ domain }) => `domain ${domain}`);
+  const named = new Set(originsOf(start));
+  const omitted = originsOf(logged).filter((origin) => !named.has(origin));
+  if (omitted.length === 0) return [];
+  return warn(
+    `binlog-gtid names nothing of ${omitted.join(", ")}, so all of those transactions are replicated, also ones that the target has`,
+  );
+}
