@@ -58,6 +58,17 @@ test("a cascade over a key that loses its padding is reported", async () => {
   expect(await warningsOf(await prepare(mariadb11, mysql9, { copied: oneRow, logged }))).toMatchObject([{ code: 26110 }, { code: 26135 }]);
 });
 
+test("a MariaDB that lacks the names of MySQL's collations gets its own", async () => {
+  const logged = `ALTER DATABASE d COLLATE utf8mb4_0900_as_cs; CREATE TABLE u (a CHAR(1), b CHAR(1) COLLATE 'utf8mb4_0900_bin') COLLATE=utf8mb4_0900_ai_ci;
+    INSERT u VALUES ('é', 'b'); ALTER TABLE u ADD c TEXT COLLATE utf8mb4_es_0900_ai_ci;
+    SET NAMES utf8mb4 COLLATE utf8mb4_0900_ai_ci, collation_server = utf8mb4_0900_ai_ci; CREATE TABLE v (a CHAR(1))`;
+  expect(await reportedDifferences(mariadb11, mariadb10, { copied: oneRow, logged })).toEqual([]);
+  const sql =
+    "SELECT COLLATION_NAME c FROM information_schema.COLUMNS WHERE TABLE_SCHEMA = 'd' AND TABLE_NAME > 't' ORDER BY TABLE_NAME, COLUMN_NAME";
+  const collations = ["uca1400_nopad_ai_ci", "nopad_bin", "uca1400_spanish_nopad_ai_ci", "uca1400_nopad_as_cs"];
+  expect(await mariadb10.sql(sql)).toEqual(collations.map((name) => ({ c: `utf8mb4_${name}` })));
+});
+
 test.each(Object.entries({ ...betweenFamilies, ...fromMariadb }))("to MySQL: %s", (_name, history) => check(mariadb10, mysql9, history));
 test.each(Object.entries({ ...betweenFamilies, ...fromMysql }))("to MariaDB: %s", (_name, history) => check(mysql8, mariadb10, history));
 

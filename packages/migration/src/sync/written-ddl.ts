@@ -1,6 +1,6 @@
 /** Runs a statement verbatim, with routed names and the logged session settings, and reads the new structures back from the target. */
 
-import { type QueryEvent, type StatementOutline, schemaOfName, type TableDefinition } from "@skein/mysql";
+import { mapCollation, type QueryEvent, type StatementOutline, schemaOfName, type TableDefinition } from "@skein/mysql";
 import { dmErrors } from "../errors.ts";
 import { bytesOf } from "../target/core/meta-tables.ts";
 import { refusalIn } from "../target/target-errors.ts";
@@ -47,7 +47,8 @@ export async function runAsWritten(
   for (const { schema, name } of names) await charsets.createRouted(schema, route(schema, name).schema, signal);
   if (outline.what === "alter database") await charsets.createRouted(schemaOf, router.routeSchema(schemaOf), signal);
   const saysNone = outline.what === "create table" && outline.optionsStart !== null && !outline.saysCharset;
-  const charset = saysNone ? await charsets.difference(schemaOf, route(schemaOf, subject?.name ?? "").schema, signal) : null;
+  const own = saysNone ? await charsets.difference(schemaOf, route(schemaOf, subject?.name ?? "").schema, signal) : null;
+  const charset = own && { ...own, collation: mapCollation(own.collation, flavor, target.collations).name };
   const written = writtenStatement(
     event.sql,
     outline,

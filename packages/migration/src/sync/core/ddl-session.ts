@@ -1,5 +1,6 @@
 /** The session under which a statement ran at the source, as assignments for the one that runs it in the target. */
-import { charsetOfCollation, type DdlDialect, type QueryEvent, type SessionFacts, sqlModeNames } from "@skein/mysql";
+import { charsetOfCollation, type DdlDialect, mapCollation, type QueryEvent, type SessionFacts, sqlModeNames } from "@skein/mysql";
+import { lacksMysqlCollations } from "./version-differences.ts";
 
 /** The initial settings of a target session. */
 export interface SessionDefaults {
@@ -80,8 +81,12 @@ export function writtenSession(event: QueryEvent, options: SessionOptions): stri
   const { flavor, targetVersion, isAsLogged, lacksKeyRows, collationNames, defaults } = options;
   const assignments = [...timeOf(event, options.timezone), ...whatIsUnsaid(event, defaults)];
   const { clientCollation, connectionCollation, serverCollation } = event;
-  if (connectionCollation !== null) assignments.push(`collation_connection = ${connectionCollation}`);
-  if (serverCollation !== null) assignments.push(`collation_server = ${serverCollation}`);
+  const inTarget = (id: number) => {
+    const name = collationNames.get(id) ?? "";
+    return lacksMysqlCollations(flavor, targetVersion) && name.includes("_0900_") ? mapCollation(name, flavor).name : id;
+  };
+  if (connectionCollation !== null) assignments.push(`collation_connection = ${inTarget(connectionCollation)}`);
+  if (serverCollation !== null) assignments.push(`collation_server = ${inTarget(serverCollation)}`);
   if (event.foreignKeyChecks !== null) assignments.push(`foreign_key_checks = ${onOff(event.foreignKeyChecks && !lacksKeyRows)}`);
   if (event.uniqueChecks !== null) assignments.push(`unique_checks = ${onOff(event.uniqueChecks)}`);
   if (event.explicitDefaultsForTimestamp !== null && event.explicitDefaultsForTimestamp !== defaults.explicitDefaultsForTimestamp)

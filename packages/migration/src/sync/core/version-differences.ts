@@ -25,12 +25,16 @@ export function dependsOnVersion(
   // An older target would skip a versioned comment that the source ran.
   if (keywords.length !== keywordsOf(sql, dialect, targetVersion).length) return true;
   if (sourceVersion < targetVersion && keywords.some((word) => isReservedLater(word, dialect.flavor, sourceVersion))) return true;
+  if (lacksMysqlCollations(dialect.flavor, targetVersion) && /\bCOLLATE\W+utf8mb4_\w*0900_/i.test(sql)) return true;
   if (dialect.flavor === "mariadb")
     return targetVersion < defaultCollationsSince && defaultCollations.length > 0 && keywords.some(impliesCollation);
   if (Math.max(sourceVersion, targetVersion) >= 90_000 && numberAsMember.test(sql)) return true;
   if (sourceVersion < inlineReferencesSince === targetVersion < inlineReferencesSince) return false;
   return count("REFERENCES") > count("FOREIGN");
 }
+
+/** Later versions of MariaDB take the `0900` names for collations of their own. */
+export const lacksMysqlCollations = (flavor: ServerFlavor, version: number): boolean => flavor === "mariadb" && version < 110_405;
 
 /** Whether this word begins to name a charset that no COLLATE follows. */
 function impliesCollation(keyword: string, at: number, keywords: readonly string[]): boolean {
