@@ -242,6 +242,17 @@ describe.each(["mariadb", "mysql"])("the counter in %s", (family) => {
   });
 
   test.each([
+    ["only the target", "5000"],
+    ["the source too", "1"],
+  ])("after MySQL's CREATE TABLE IF NOT EXISTS of a table that %s had, is %s", async (who, id) => {
+    const create = "CREATE TABLE IF NOT EXISTS t (id INT AUTO_INCREMENT PRIMARY KEY)";
+    const copied = who === "the source too" ? create : "DO 0";
+    await catchUp(await prepare(mysql8, target(), { prepared: create, copied, logged: `${create} AUTO_INCREMENT=5000` }));
+    await target().sql("INSERT d.t VALUES ()");
+    expect(await target().sql("SELECT id FROM d.t")).toEqual([{ id }]);
+  });
+
+  test.each([
     ["", 2, "51"],
     ["", 90, "90"],
     ["pessimistic", 2, "51"],

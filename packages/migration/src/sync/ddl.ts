@@ -50,7 +50,7 @@ import {
 } from "./shared-tables.ts";
 import { isView } from "./source-views.ts";
 import { refuseStrayInstructions } from "./stray-instructions.ts";
-import { startCounter } from "./table-counters.ts";
+import { startCounter, startCounterIfNew } from "./table-counters.ts";
 import { realRenames } from "./temporary-renames.ts";
 import { TimeZones } from "./time-zones.ts";
 import { isSignedRetreat, ToolRuns } from "./tool-runs.ts";
@@ -290,7 +290,10 @@ export class DdlHandler {
       way = { kind: "rebuilt", why: "the target has other names for the table's constraints" };
     if (way.kind === "asWritten" && this.#mayWantTakenName(outline, names, event))
       way = { kind: "rebuilt", why: "a table that was copied later may have the name of its constraint" };
-    if (way.kind !== "nothing" && (await this.#createsNothing(outline, names, signal))) return nothingDone;
+    if (way.kind !== "nothing" && (await this.#createsNothing(outline, names, signal))) {
+      await startCounterIfNew(this.#options, logged, signal);
+      return nothingDone;
+    }
     const real = way.kind === "nothing" ? null : await realRenames(this.#options, outline, event, signal);
     if (real !== null) {
       log.debug("skipping the rename of temporary tables", { sql });

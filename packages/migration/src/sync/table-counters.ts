@@ -1,7 +1,9 @@
 /** Statements whose AUTO_INCREMENT option would not have the effect in the target that it had in the source. */
-import type { DdlStatement } from "@skein/mysql";
+import { type DdlStatement, quoteTable } from "@skein/mysql";
 import { nextNumberOf } from "../copy/source.ts";
 import { raiseCounter, readTargetTable } from "../copy/structures.ts";
+import { rowsIfThere } from "../live/servers.ts";
+import type { PlaceName } from "./core/written-statement.ts";
 import type { DdlHandlerOptions } from "./ddl-options.ts";
 import type { LoggedDdl } from "./logged-ddl.ts";
 
@@ -28,11 +30,34 @@ export async function keepingCounter(options: DdlHandlerOptions, statement: DdlS
 }
 
 /** Call after a CREATE TABLE has run, which does nothing to a table that the target already has. */
-export async function startCounter({ router, target }: DdlHandlerOptions, logged: LoggedDdl, signal: AbortSignal): Promise<void> {
+export async function startCounter(options: DdlHandlerOptions, logged: LoggedDdl, signal: AbortSignal): Promise<void> {
+  const asked = askedStart(logged);
+  if (asked !== null) await raiseTo(options, asked, signal);
+}
+
+/** For MySQL's CREATE TABLE IF NOT EXISTS of a table that the target has. The source's counter tells whether it had that table too. */
+export async function startCounterIfNew(options: DdlHandlerOptions, logged: LoggedDdl, signal: AbortSignal): Promise<void> {
+  const asked = askedStart(logged);
+  if (asked === null || !logged.isLetPass()) return;
+  const shown = await rowsIfThere(await options.source(), `SHOW CREATE TABLE ${quoteTable(asked.schema, asked.name)}`, signal);
+  if (nextNumberOf(shown?.[0]?.[1] ?? "") < asked.start) return;
+  await options.beforeExecute();
+  await raiseTo(options, asked, signal);
+}
+
+interface AskedStart extends PlaceName {
+  readonly start: bigint;
+}
+
+function askedStart(logged: LoggedDdl): AskedStart | null {
   const [create] = /AUTO_INCREMENT[\s=]+\d/i.test(logged.event.sql) ? (logged.tryStatements() ?? []) : [];
-  if (create?.kind !== "createTable") return;
+  if (create?.kind !== "createTable") return null;
   const start = BigInt(create.options?.findLast(isCounter)?.value ?? 1);
-  const route = router.route(create.table.schema ?? logged.event.schema, create.table.name);
-  const found = start > 1n ? await readTargetTable(target, route, signal) : null;
+  return start > 1n ? { schema: create.table.schema ?? logged.event.schema, name: create.table.name, start } : null;
+}
+
+async function raiseTo({ router, target }: DdlHandlerOptions, { schema, name, start }: AskedStart, signal: AbortSignal): Promise<void> {
+  const route = router.route(schema, name);
+  const found = await readTargetTable(target, route, signal);
   if (found !== null) await raiseCounter(target, route, found, start, signal);
 }
