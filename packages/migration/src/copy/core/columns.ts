@@ -42,7 +42,7 @@ export interface CopyColumns {
   readonly fields: readonly (ColumnDefinition | null)[];
   /** LOAD DATA keeps every value exact: no column needs an introducer or hexadecimal. */
   readonly isPlain: boolean;
-  /** Every value can go as bytes without a charset: no column needs an introducer. */
+  /** Every value can go as bytes without a charset: no column needs an introducer or a literal. */
   readonly isBytes: boolean;
 }
 
@@ -111,7 +111,10 @@ export function copyColumns(
     encoded,
     fields: written.flatMap((column, at) => (encoded[at]?.kind === "json" ? [null, column] : [numbered.has(column) ? null : column])),
     isPlain: !hasLiterals && encoded.every(({ kind, introducer }) => kind !== "hex" && introducer === ""),
-    isBytes: !hasLiterals && encoded.every(({ introducer }) => introducer === ""),
+    isBytes:
+      !hasLiterals &&
+      encoded.every(({ introducer }) => introducer === "") &&
+      !written.some((column) => misreadsParameter(targets.get(column.name.toLowerCase()) ?? column)),
   };
 }
 
@@ -147,6 +150,9 @@ function mayBeEmpty({ indexes }: TableDefinition, column: ColumnDefinition, targ
 function misreadsDigits(column: ColumnDefinition, target: ColumnDefinition | undefined): boolean {
   return /^(?:integer|decimal)$/.test(familyOf(column)) && /^(?:bit|members|temporal)$/.test(familyOf(target));
 }
+
+/** MySQL takes a parameter for a BIT as a number if its bytes spell one that is out of range, such as `-1`. One byte cannot. */
+const misreadsParameter = ({ type }: ColumnDefinition): boolean => type.name === "bit" && (type.length ?? 1) > 8;
 
 /** An ENUM or SET with the member '' prints different values alike, and one with 'a' and 'A' may read them alike. */
 function needsNumbers({ type }: ColumnDefinition, target: ColumnDefinition | undefined): boolean {
