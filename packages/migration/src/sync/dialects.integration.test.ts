@@ -258,6 +258,26 @@ test("tables that MySQL cannot have fail the precheck by name, unless the target
   ]);
 });
 
+test.each([
+  ["MariaDB", "ENUM('a ', 'b') CHARSET binary", "a member of a binary enum that ends in a space"],
+  ["MySQL", "DECIMAL(50, 38)", "a decimal with 38 decimals"],
+])("%s cannot have a column %s, copied or replicated", async (family, type, reason) => {
+  const [source, target] = family === "MySQL" ? [mariadb10, mysql9] : [mysql8, mariadb10];
+  const config = await prepare(source, target, { copied: "DO 0", logged: `CREATE TABLE t (id INT PRIMARY KEY, v ${type})` });
+  expect((await checkTask(world, [{ ...config, mode: "all", name: "fresh" }])).text).toContain(reason);
+  await expect(catchUp(config)).rejects.toThrow(reason);
+});
+
+test("nor such a member of a binary table", () =>
+  check(mysql8, mariadb10, { copied: "DO 0", logged: "CREATE TABLE t (v ENUM('a ', 'b')) CHARSET binary", stopsWith: 44020 }));
+
+test.each(["ujis", "eucjpms"])("a code of %s that only MySQL takes stops the task", async (charset) => {
+  const create = `CREATE TABLE t (id INT PRIMARY KEY, v VARCHAR(5) CHARSET ${charset}); INSERT t VALUES (1, x'8ea1')`;
+  const insert = "INSERT t VALUES (2, x'8ea0')";
+  await check(mysql8, mariadb10, { copied: `${create}; ${insert}`, logged: "DO 0", stopsWith: 36159 });
+  await check(mysql8, mariadb10, { copied: create, logged: insert, stopsWith: 36159 });
+});
+
 test("an sql_mode in the target's session changes no value", async () => {
   const logged = "SET sql_mode = 'ALLOW_INVALID_DATES'; INSERT t VALUES (1, '1980-00-00'), (2, '2020-02-30')";
   const config = await prepare(mariadb10, mariadb11, { copied: "CREATE TABLE t (id INT PRIMARY KEY, d DATE)", logged });

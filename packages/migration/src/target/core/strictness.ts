@@ -49,11 +49,19 @@ function otherDimensions({ length = 0 }: ColumnType): ValueSet {
 
 /** The values of a column that a target of this dialect would cut or zero in lenient mode; null if there are none. */
 export function valuesNotHeld(column: ColumnDefinition, target: ColumnDefinition | undefined, dialect: DdlDialect): ValueSet | null {
-  if (dialect === "mariadb") return column.type.name === "vector" && target?.type.name === "vector" ? otherDimensions(target.type) : null;
+  if (dialect === "mariadb") return onlyInMysql(column, target);
   // Skein's SQL server ignores ALLOW_INVALID_DATES.
   if (dialect === "tidb" && [column, target].every((each) => each?.type.name === "date" || each?.type.name === "datetime"))
     return impossibleDates;
   return onlyInMariadb(column, target);
+}
+
+function onlyInMysql({ type }: ColumnDefinition, target: ColumnDefinition | undefined): ValueSet | null {
+  if (target === undefined) return null;
+  if (type.name === "vector" && target.type.name === "vector") return otherDimensions(target.type);
+  const isText = [type, target.type].every(({ name }) => typeFacts[name].family === "text");
+  // An unassigned half-width katakana.
+  return isText && /^(?:ujis|eucjpms)$/.test(type.charset ?? "") ? matching(/\x8e\xa0/) : null;
 }
 
 /** The values of a column that MariaDB holds and that MySQL, in lenient mode, would cut or zero; null if there are none. */

@@ -51,6 +51,7 @@ const columnList = (names: readonly string[]) => `(${names.map(quote).join(", ")
 
 const isCompressed = (attribute: string): boolean => attribute.startsWith("COMPRESSED");
 
+const mysqlScaleMax = 30;
 const mysqlEngines = /^(?:innodb|myisam|memory|heap|csv|archive|blackhole|merge|mrg_myisam|federated|ndb|ndbcluster)$/i;
 const mariadbEngines = /^(?:ndb|ndbcluster)$/i;
 
@@ -264,6 +265,11 @@ class Printer {
   /** `compressed`: MariaDB has that word right after the length; from 11 on it is taken nowhere else. */
   type(type: TypeSpec, compressed = ""): string {
     if (this.#dialect === "tidb" && typeFacts[type.name].family === "geometry") this.#refuse(`the type ${type.name}`);
+    if (this.#dialect !== "mariadb" && (type.decimals ?? 0) > mysqlScaleMax) this.#refuse(`a ${type.name} with ${type.decimals} decimals`);
+    // In other charsets, all servers drop them.
+    const isBinary = type.charset === "binary" || type.collation === "binary";
+    if (this.#dialect === "mariadb" && isBinary && type.members?.some((member) => member.endsWith(" ")) === true)
+      this.#refuse(`a member of a binary ${type.name} that ends in a space`);
     let { name, length }: { name: string; length?: number | undefined } = type;
     if (this.#dialect !== "mariadb") {
       const { textForm } = typeFacts[type.name];

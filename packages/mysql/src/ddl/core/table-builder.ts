@@ -149,7 +149,6 @@ function resolveType(spec: TypeSpec, table: { charset: string; collation: string
       return type;
     default:
   }
-  if (type.members !== undefined) type.members = type.members.map((member) => member.replace(/ +$/, ""));
   if ((type.name === "text" || type.name === "blob") && type.length === 0) delete type.length;
   if (!isStringType(type.name)) {
     if (type.name === "blob" && type.length !== undefined) {
@@ -160,6 +159,8 @@ function resolveType(spec: TypeSpec, table: { charset: string; collation: string
   }
   const resolved = resolveCharset({ charset, collation }, table, context);
   if (binary && collation === undefined) resolved.collation = binaryCollation(resolved.charset);
+  const keepsSpaces = context.flavor === "mysql" && resolved.charset === "binary";
+  if (type.members !== undefined && !keepsSpaces) type.members = type.members.map((member) => member.replace(/ +$/, ""));
   const binaryForm = resolved.charset === "binary" ? typeFacts[type.name].binaryForm : undefined;
   if (binaryForm !== undefined) type.name = binaryForm;
   if ((type.name === "text" || type.name === "blob") && type.length !== undefined) {
