@@ -228,20 +228,26 @@ function byKey(a: Item, b: Item): number {
   return 0;
 }
 
-/** Entries where one releases a unique value that another takes. */
+/**
+ * Entries where one releases a unique value that another takes. Safe mode also deletes a row that came and went, and so hits any row
+ * whose key is another spelling of its own.
+ */
 function findBound(items: readonly Item[]): Set<Entry> {
   const bound = new Set<Entry>();
   const uniqueCount = Math.max(...items.map(({ entry }) => entry.plan.uniques.length));
+  const cameAndWent = ({ before, after }: Entry) => before === null && after === null;
+  const hasPassing = items.some(({ entry }) => cameAndWent(entry));
   for (let number = 0; number < uniqueCount; number++) {
     const givers = new Map<string, Entry[]>();
     const moving: Entry[] = [];
     const takers: { readonly entry: Entry; readonly value: string }[] = [];
     let isUnknown = false;
     for (const { entry } of items) {
-      const from = entry.before === null ? null : entry.before.plan.uniques[number]?.fold(entry.before.row);
+      if (!hasPassing && isSameKey(entry, number)) continue;
+      const given = cameAndWent(entry) ? { plan: entry.plan, row: entry.image } : entry.before;
+      const from = given === null ? null : given.plan.uniques[number]?.fold(given.row);
       const to = entry.after === null ? null : entry.after.plan.uniques[number]?.fold(entry.after.row);
-      if (from !== undefined && from === to) continue; // keeps its value
-      if (from === undefined && to === undefined && isSameKey(entry, number)) continue;
+      if (from === null && to === null) continue;
       moving.push(entry);
       if (from === undefined || to === undefined) isUnknown = true;
       if (typeof from === "string") {

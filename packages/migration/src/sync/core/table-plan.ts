@@ -13,7 +13,6 @@ import {
   quoteTable,
   type Row,
   type TableDefinition,
-  typeFacts,
   type Value,
 } from "@skein/mysql";
 import { hasFullText, lacksTransactions, tableKind } from "../../copy/core/row-rules.ts";
@@ -24,6 +23,7 @@ import { hasStricterKey } from "../../target/core/stricter-keys.ts";
 import { shortTimestampMax, strictMode, takesSameValues, valuesNotHeld } from "../../target/core/strictness.ts";
 import { defaultValue } from "./column-defaults.ts";
 import { type ForeignKeyRole, takesPartInCascades } from "./foreign-key-roles.ts";
+import { foldOf, foldPart } from "./key-folds.ts";
 import { type PlanColumn, planColumn, withExactJson, withRefusal } from "./plan-column.ts";
 import { keyOf } from "./table-key.ts";
 
@@ -273,7 +273,8 @@ export function planTable(
       const folds = unique.parts.map((part, at) => {
         if (part === undefined) return null; // an expression, or a computed column
         const column = targetOf[part];
-        return foldPart((columns[part] as PlanColumn).sourceIndex, column, unique.index.parts[at]?.prefixLength);
+        const { sourceIndex } = columns[part] as PlanColumn;
+        return foldPart(sourceIndex, source.columns[sourceIndex], column, unique.index.parts[at]?.prefixLength);
       });
       if (unique === key && folds.every((fold) => fold !== null && fold.isExact)) return [];
       const known = folds.every((fold) => fold !== null) ? folds : null;
@@ -337,62 +338,6 @@ function imageOf(indexes: readonly number[]): (row: Row) => string {
       text += value === null ? "n" : `${part.length}:${part}`;
     }
     return text;
-  };
-}
-
-interface Fold {
-  readonly isExact: boolean;
-  readonly read: (row: Row) => string | null | undefined;
-}
-
-const plainAscii = /^[\x20-\x7e]*$/;
-
-function foldPart(sourceIndex: number, column: ColumnDefinition | undefined, prefixLength: number | undefined): Fold | null {
-  if (sourceIndex < 0) return { isExact: true, read: () => "" };
-  const collation = column?.type.collation ?? null;
-  const isText = column !== undefined && typeFacts[column.type.name].family === "text" && collation !== null && collation !== "binary";
-  const isExact = prefixLength === undefined && !isText;
-  if (!isText) {
-    return {
-      isExact,
-      read: (row) => {
-        const value = row[sourceIndex];
-        if (value === null || value === undefined) return value;
-        const text = String(value);
-        return prefixLength === undefined ? text : text.slice(0, prefixLength);
-      },
-    };
-  }
-  const isBinary = collation.endsWith("_bin");
-  return {
-    isExact: false,
-    read: (row) => {
-      const value = row[sourceIndex];
-      if (value === null || value === undefined) return value;
-      let text = String(value);
-      // Every character has at least one byte, so the first N bytes always lie within an N-character prefix.
-      if (prefixLength !== undefined) text = text.slice(0, prefixLength);
-      if (!isBinary) {
-        if (!plainAscii.test(text)) return undefined; // ß = ss, ä = a: the collation knows, this side does not
-        text = text.toLowerCase();
-      }
-      return text.replace(/ +$/, "");
-    },
-  };
-}
-
-function foldOf(parts: readonly Fold[] | null): (row: Row) => string | null | undefined {
-  if (parts === null) return () => undefined;
-  return (row) => {
-    let text = "";
-    let isKnown = true;
-    for (const { read } of parts) {
-      const part = read(row);
-      if (part === null) return null;
-      if (part === undefined) isKnown = false;
-      else text += `${part.length}:${part}`;
-    }
-    return isKnown ? text : undefined;
   };
 }
 
