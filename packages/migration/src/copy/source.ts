@@ -28,7 +28,8 @@ import { preparedToCommit, whenCommitted } from "./prepared-transactions.ts";
 
 /** Values as they are stored: UTC, no padding of CHAR, whole answers. */
 const sourceSession: Readonly<Record<string, string>> = {
-  sql_mode: "",
+  // A stored key is also the bound of a chunk.
+  sql_mode: "ALLOW_INVALID_DATES",
   time_zone: "+00:00",
   net_write_timeout: "3600",
 };

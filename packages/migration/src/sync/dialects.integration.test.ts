@@ -278,6 +278,23 @@ test.each(["ujis", "eucjpms"])("a code of %s that only MySQL takes stops the tas
   await check(mysql8, mariadb10, { copied: create, logged: insert, stopsWith: 36159 });
 });
 
+test("a byte that stands for no character stops a conversion to utf8mb4", async () => {
+  const create = (charset: string) => `CREATE TABLE t (id INT PRIMARY KEY, v VARCHAR(5) CHARSET ${charset})`;
+  const [prepared, copied] = [create("utf8mb4"), `${create("cp1251")}; INSERT t VALUES (1, x'd0')`];
+  const insert = "INSERT t VALUES (2, x'd098')";
+  for (const target of [mariadb11, mysql8, mysql9]) {
+    await expect(prepare(mariadb10, target, { prepared, copied: `${copied}; ${insert}`, logged: "DO 0" })).rejects.toThrow("\\x98");
+    await expect(catchUp(await prepare(mariadb10, target, { prepared, copied, logged: insert }))).rejects.toThrow("\\x98");
+    expect(await target.sql("SELECT v FROM d.t")).toEqual([{ v: "Р" }]);
+  }
+});
+
+test("a day that its month lacks can be the bound of a chunk", async () => {
+  const rows = Array.from({ length: 1200 }, (_, at) => `('2021-02-30', ${at})`).join();
+  const copied = `SET sql_mode = 'ALLOW_INVALID_DATES'; CREATE TABLE t (d DATE, n INT, PRIMARY KEY (d, n)); INSERT t VALUES ${rows}`;
+  for (const source of [mysql8, mysql9]) await check(source, mariadb10, { copied, logged: "DO 0" });
+});
+
 test("an sql_mode in the target's session changes no value", async () => {
   const logged = "SET sql_mode = 'ALLOW_INVALID_DATES'; INSERT t VALUES (1, '1980-00-00'), (2, '2020-02-30')";
   const config = await prepare(mariadb10, mariadb11, { copied: "CREATE TABLE t (id INT PRIMARY KEY, d DATE)", logged });

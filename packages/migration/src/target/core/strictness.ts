@@ -100,7 +100,13 @@ function fillsItself({ nullable, defaultSql, autoIncrement, generated }: ColumnD
 
 function takesAll(from: ColumnDefinition, to: ColumnDefinition): boolean {
   if ((from.nullable && !to.nullable) || (from.generated === undefined && to.generated !== undefined)) return false;
-  return holdsAllValues(from.type, to.type);
+  return holdsAllValues(from.type, to.type) && !mayLackCharacters(from.type, to.type);
+}
+
+/** Most charsets have codes that stand for no character, such as 0x98 in cp1251. A lenient conversion makes them `?`. */
+function mayLackCharacters(own: ColumnType, there: ColumnType): boolean {
+  const isConverted = typeFacts[own.name].family === "text" && own.charset != null && own.charset !== there.charset;
+  return isConverted && !/^(?:latin1|utf|ucs2)/.test(own.charset ?? "");
 }
 
 /** Whether the type `there` has room for every value of the type `own`. */
