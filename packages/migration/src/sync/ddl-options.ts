@@ -13,6 +13,7 @@ import type { Target } from "../target/target.ts";
 import type { ComparisonQueue } from "./core/altered-tables.ts";
 import type { Operators } from "./core/operators.ts";
 import type { ShadowRows } from "./core/shadow-rows.ts";
+import type { TablePlaces } from "./core/table-places.ts";
 import type { TemporaryTables } from "./core/temporary-tables.ts";
 import type { DefinitionGuard } from "./definition-guard.ts";
 import type { LogHistory } from "./log-history.ts";
@@ -29,6 +30,7 @@ export interface DdlHandlerOptions {
   readonly target: Target;
   readonly tracker: SchemaTracker;
   readonly tables: Tables;
+  readonly places: Pick<TablePlaces, "hasBegun">;
   readonly temporary: TemporaryTables;
   readonly definitions: Pick<DefinitionGuard, "mark" | "markSchemas" | "warn">;
   /** Null if the task does not compare rows after schema changes. */

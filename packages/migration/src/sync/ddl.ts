@@ -96,7 +96,7 @@ export class DdlHandler {
   }
 
   async handle(given: QueryEvent, place: EventPlace, signal: AbortSignal): Promise<DdlOutcome> {
-    const { shards, definitions, temporary } = this.#options;
+    const { shards, definitions, temporary, places, operators } = this.#options;
     const written = new LoggedDdl(this.#options, await correctGeneratedCreate(this.#options, given, signal));
     const [altered] = written.outline?.what === "alter table" ? concernedNames(written.outline, written.event.schema) : [];
     const event =
@@ -114,8 +114,13 @@ export class DdlHandler {
     }
     if (outline?.what.endsWith("database") === true)
       definitions.markSchemas(outline.what === "drop database" || outline.orReplace ? (outline.names[0]?.schema ?? null) : null);
-    if (outline?.what === "create table" && !outline.saysCharset) await this.#learnCharset(outline, event, signal);
     const [created] = outline?.what.startsWith("create table") === true ? concernedNames(outline, event.schema) : [];
+    // A run has ended amid the rows of CREATE TABLE … SELECT. Those that it applied are left out, so the table must not be replaced again.
+    if (created !== undefined && !event.endsTransaction && places.hasBegun(keyOf(created.schema, created.name), place)) {
+      operators.meet(place.start);
+      return nothingDone;
+    }
+    if (outline?.what === "create table" && !outline.saysCharset) await this.#learnCharset(outline, event, signal);
     if (created !== undefined) await this.#spellings.check(created, signal);
     refuseStrayInstructions(this.#options, place.start, event);
     await this.#steps.begin(event, signal);

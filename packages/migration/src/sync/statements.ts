@@ -12,7 +12,7 @@ import type { Progress } from "./progress.ts";
 import type { Structures } from "./structures.ts";
 
 export interface StatementsOptions {
-  readonly ddl: Omit<DdlHandlerOptions, "beforeExecute" | "applied">;
+  readonly ddl: Omit<DdlHandlerOptions, "beforeExecute" | "applied" | "places">;
   readonly order: LogOrder;
   readonly applier: Applier;
   readonly store: Pick<CheckpointStore, "keep">;
@@ -29,7 +29,12 @@ export class Statements {
 
   constructor(options: StatementsOptions) {
     this.#options = options;
-    this.#ddl = new DdlHandler({ ...options.ddl, beforeExecute: () => this.#beforeExecute(), applied: () => options.applier.applied });
+    this.#ddl = new DdlHandler({
+      ...options.ddl,
+      places: options.structures.places,
+      beforeExecute: () => this.#beforeExecute(),
+      applied: () => options.applier.applied,
+    });
   }
 
   /** The one that is being carried out, or that failed. */

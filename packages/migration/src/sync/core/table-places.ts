@@ -63,6 +63,11 @@ export class TablePlaces {
     return this.#order.isCovered(event, this.#order.through({ end: place.position, gtid: place.gtid })) ? count : 0;
   }
 
+  /** Whether changes of the table were applied from the transaction that `statement` begins, or from a later one. */
+  hasBegun(key: string, statement: EventPlace): boolean {
+    return this.passed(key, { event: statement, rowsEvent: 1, before: 0, count: 1 }) > 0;
+  }
+
   /** The table's checkpoint row for a global checkpoint at `position`. It never moves backwards. */
   atLeast(key: string, position: Position): TablePlace {
     const place = this.#places.get(key);

@@ -85,6 +85,15 @@ export async function contents(server: DatabaseServer, table: string): Promise<s
   return rows.map((row) => JSON.stringify(row)).sort();
 }
 
+/** Returns how many there are. Shows a few from the first difference on, since the diff of whole large tables takes minutes. */
+export async function expectSameRows(source: DatabaseServer, target: DatabaseServer, table: string, label = table): Promise<number> {
+  const [expected, found] = await Promise.all([contents(source, table), contents(target, table)]);
+  const first = expected.findIndex((row, at) => row !== found[at]);
+  const from = first < 0 ? expected.length : first;
+  expect(found.slice(from, from + 20), `${label}: ${found.length} of ${expected.length} rows`).toEqual(expected.slice(from, from + 20));
+  return expected.length;
+}
+
 /** Views are not migrated. */
 const namesQuery = (schema: string): string =>
   `SELECT TABLE_NAME name FROM information_schema.TABLES WHERE TABLE_SCHEMA = '${schema}' AND TABLE_TYPE <> 'VIEW' ORDER BY 1`;
@@ -96,9 +105,7 @@ export async function expectEqual(source: DatabaseServer, target: DatabaseServer
   let rows = 0;
   for (const name of names) {
     const table = `\`${schema}\`.\`${name}\``;
-    const expected = await contents(source, table);
-    expect(await contents(target, table), table).toEqual(expected);
-    rows += expected.length;
+    rows += await expectSameRows(source, target, table);
   }
   return rows;
 }
