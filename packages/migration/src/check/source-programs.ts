@@ -1,6 +1,6 @@
 /** The source's triggers and functions. They run inside other statements, and the binlog does not tell all that they do. */
 import type { CodedError } from "@skein/base";
-import { type Connection, quoteTable, type TableDefinition } from "@skein/mysql";
+import { type Connection, quoteTable, quoteText, type TableDefinition } from "@skein/mysql";
 import { dmErrors } from "../errors.ts";
 import { isCascading } from "../sync/core/foreign-key-roles.ts";
 
@@ -27,6 +27,14 @@ export async function readPrograms(source: Connection, signal: AbortSignal): Pro
     const [schema = "", name = "", body = "", ...timing] = row.map((cell) => cell ?? "");
     return { schema, name: quoteTable(schema, name), body, timing: timing.join(" ") };
   });
+}
+
+/** Whether a stored function with one of these names, in any schema, is not declared to leave tables unchanged. */
+export async function hasWritingFunction(source: Connection, names: readonly string[], signal: AbortSignal): Promise<boolean> {
+  const sql =
+    "SELECT 1 FROM information_schema.ROUTINES WHERE ROUTINE_TYPE = 'FUNCTION' AND SQL_DATA_ACCESS NOT IN ('NO SQL', 'READS SQL DATA') " +
+    `AND ROUTINE_NAME IN (${names.map((name) => quoteText(name)).join()}) LIMIT 1`;
+  return (await source.query(sql, signal)).rows.length > 0;
 }
 
 /** For a source that does not log cascades. */

@@ -12,6 +12,7 @@ import {
   statementTables,
 } from "@skein/mysql";
 import { dmErrors } from "../errors.ts";
+import { rowEvents } from "../filter/core/event-filter.ts";
 import { hasRows } from "../live/servers.ts";
 import { retiredBy } from "../shard/core/change.ts";
 import { isUnique } from "../shard/core/structure.ts";
@@ -26,8 +27,6 @@ import { convertsValues, effectsOfOtherRows } from "./core/row-set-effects.ts";
 import type { PlaceName } from "./core/written-statement.ts";
 import type { DdlHandlerOptions } from "./ddl-options.ts";
 import { passingParts } from "./logged-ddl.ts";
-
-const rowEvents = ["insert", "update", "delete"];
 
 /** Warns if the statement renames or exchanges a table into one with other filters, or replaces a table that has some. */
 export function warnOfFilteredRows(
@@ -64,7 +63,7 @@ export function warnOfFilteredRows(
     const reason = `it was replaced by ${names[1]}, whose rows did not pass through its filters`;
     if (losesFilter(from, to)) definitions.warn(names.join(), () => dmErrors.filteredRows([...names]));
     // Nobody expects particular rows in a table that the task does not fill.
-    else if (rowEvents.every((type) => ignores(to, type))) continue;
+    else if (eventFilter.ignoresAllRows(to.schema, to.name)) continue;
     else if (losesFilter(to, from) || (givenUp.has(names[0]) && rowEvents.some((type) => ignores(to, type))))
       definitions.warn(names.join(), () => dmErrors.rowsInDoubt([names[0], reason]));
   }

@@ -47,6 +47,7 @@ export interface LogWatchOptions {
   readonly warnings: Pick<RowWarnings, "raise" | "withdraw">;
 }
 
+type LogPart = "before" | "through";
 type Stream = AsyncIterable<readonly BinlogEvent[]>;
 
 const pollMs = 1000;
@@ -67,28 +68,15 @@ export class LogWatch {
 
   /** Throws 36155 unless the source's binlog continues the one that was last seen, and has the copy's `watermarks`. */
   async check(watermarks: readonly Position[], signal: AbortSignal): Promise<void> {
-    const { world, endpoint, order } = this.#options;
+    const { world, endpoint } = this.#options;
     const known = this.#landmark;
     const log = await readSourceLog(world, endpoint, signal);
     const now = await landmarkOf(world, log, signal);
     if (now === undefined) return;
-    if (known?.owner === log.owner && !(await this.#continues(log, known, now, signal))) {
-      const applied = this.#options.applied();
-      // A binlog may be reset safely if the GTIDs are carried over.
-      if (order.by === "file" || (await this.#reuses([applied, ...watermarks], log, "before", signal)))
-        throw dmErrors.logReset([formatPosition(applied)]);
-    }
-    if (known?.owner === log.owner && order.by === "gtid" && !log.files.some(({ file }) => file === known.file)) {
-      // The file that would tell is purged, so all that was logged up to it must lie before the present binlog.
-      const purged = [this.#options.applied(), ...watermarks].filter(
-        ({ file }) => file !== "" && compareBinlogFiles(file, known.file) <= 0,
-      );
-      if (purged[0] !== undefined && (await this.#reuses(purged, log, "before", signal)))
-        throw dmErrors.logReset([formatPosition(purged[0])]);
-    }
     const beyond = watermarks.filter((mark) => comparePositions(mark, { file: now.file, offset: now.sizeBytes, gtidSet: null }) > 0);
-    if (beyond[0] !== undefined && (order.by === "file" || (await this.#reuses(beyond, log, "through", signal))))
-      throw dmErrors.logReset([formatPosition(beyond[0])]);
+    if (known?.owner === log.owner)
+      await this.#refuseReuse(await this.#outsideLog(log, known, now, watermarks, signal), log, "before", signal);
+    await this.#refuseReuse(beyond, log, "through", signal);
     // Before the new landmark is kept, since no later run notices the change.
     if (known?.owner === log.owner) {
       await this.#warnOfReceived(known, log, signal);
@@ -194,6 +182,28 @@ export class LogWatch {
     this.#options.keep(landmark);
   }
 
+  /** The positions that were logged before the present binlog began, as far as the source's files tell. */
+  async #outsideLog(
+    log: SourceLog,
+    known: Landmark,
+    now: Landmark,
+    watermarks: readonly Position[],
+    signal: AbortSignal,
+  ): Promise<Position[]> {
+    const positions = [this.#options.applied(), ...watermarks];
+    if (!(await this.#continues(log, known, now, signal))) return positions;
+    if (this.#options.order.by === "file" || log.files.some(({ file }) => file === known.file)) return [];
+    // The file that would tell is purged, so only GTIDs can show a reset since then.
+    return positions.filter(({ file }) => file !== "" && compareBinlogFiles(file, known.file) <= 0);
+  }
+
+  /** For positions that the source's files do not have. A binlog may be reset safely if the GTIDs are carried over. */
+  async #refuseReuse(positions: readonly Position[], log: SourceLog, part: LogPart, signal: AbortSignal): Promise<void> {
+    const [first] = positions;
+    if (first !== undefined && (this.#options.order.by === "file" || (await this.#reuses(positions, log, part, signal))))
+      throw dmErrors.logReset([formatPosition(first)]);
+  }
+
   async #continues(log: SourceLog, known: Landmark, now: Landmark, signal: AbortSignal): Promise<boolean> {
     const same = log.files.find(({ file }) => file === known.file);
     // Purged, unless the binlog has a new name, under which MariaDB numbers its GTIDs from 1 again.
@@ -210,7 +220,7 @@ export class LogWatch {
    * Whether the positions have GTIDs of the source's own that are not among those before or through its present binlog. GTIDs of other
    * servers keep their meaning.
    */
-  async #reuses(positions: readonly Position[], log: SourceLog, part: "before" | "through", signal: AbortSignal): Promise<boolean> {
+  async #reuses(positions: readonly Position[], log: SourceLog, part: LogPart, signal: AbortSignal): Promise<boolean> {
     const source = await this.#options.source.get(signal);
     // The nodes of a Galera cluster may share a server id, and each has its own files.
     if ((await source.query("SHOW GLOBAL VARIABLES LIKE 'wsrep_on'", signal)).rows[0]?.[1] === "ON") return false;
@@ -219,7 +229,7 @@ export class LogWatch {
   }
 }
 
-async function spentGtids(source: Connection, { flavor, files }: SourceLog, part: "before" | "through", signal: AbortSignal) {
+async function spentGtids(source: Connection, { flavor, files }: SourceLog, part: LogPart, signal: AbortSignal) {
   if (flavor === "mariadb" && part === "before")
     return await mariadbGtidsByReading(source, { file: files[0]?.file ?? "", offset: firstOffset }, signal);
   const name = flavor === "mariadb" ? "gtid_binlog_state" : part === "before" ? "gtid_purged" : "gtid_executed";

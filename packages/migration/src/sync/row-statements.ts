@@ -1,5 +1,6 @@
 /** Changes of rows that a session has logged as statements. What they did cannot be repeated exactly. */
-import { lowerName, quoteTable, quoteText, type StatementOutline } from "@skein/mysql";
+import { lowerName, quoteTable, type StatementOutline } from "@skein/mysql";
+import { hasWritingFunction } from "../check/source-programs.ts";
 import { dmErrors } from "../errors.ts";
 import { isSystemSchema } from "../filter/core/table-filter.ts";
 import { nullWhenClosed } from "../target/target-errors.ts";
@@ -23,8 +24,7 @@ export async function refuseRowStatement(
   const { schema, name } = named.find(({ isSubject }) => isSubject) ?? { schema: event.schema, name: "" };
   if (!eventFilter.ignoresText(schema, name, event.sql)) throw dmErrors.statementInBinlog([excerpt(event.sql)]);
   // A pattern that is meant for schema changes may match a word in a value.
-  const wantsRows = ["insert", "update", "delete"].some((eventType) => eventFilter.decide({ schema, table: name, eventType }) !== "ignore");
-  if (!wantsRows || !(await isInTarget(options, schema, name, signal))) return;
+  if (eventFilter.ignoresAllRows(schema, name) || !(await isInTarget(options, schema, name, signal))) return;
   const table = quoteTable(schema, name);
   const reason = "a filter's `sql-pattern` has ignored a change of its rows that was logged as a statement";
   definitions.warn(`${table} statement`, () => dmErrors.rowsInDoubt([table, reason]));
@@ -38,11 +38,8 @@ export async function refuseWritingQuery(
   signal: AbortSignal,
 ): Promise<void> {
   const called = options.flavor === "mariadb" ? calledNames(logged.event.sql, dialectOf(options, logged)) : [];
-  if (called.length === 0) return;
-  const sql =
-    "SELECT 1 FROM information_schema.ROUTINES WHERE ROUTINE_TYPE = 'FUNCTION' AND SQL_DATA_ACCESS NOT IN ('NO SQL', 'READS SQL DATA') " +
-    `AND ROUTINE_NAME IN (${called.map((name) => quoteText(name)).join()}) LIMIT 1`;
-  if ((await (await options.source()).query(sql, signal)).rows.length > 0) await refuseRowStatement(options, logged, outline, signal);
+  if (called.length > 0 && (await hasWritingFunction(await options.source(), called, signal)))
+    await refuseRowStatement(options, logged, outline, signal);
 }
 
 const dialectOf = ({ flavor, sourceVersion }: DdlHandlerOptions, { sqlMode }: LoggedDdl) => ({ flavor, version: sourceVersion, sqlMode });

@@ -315,7 +315,7 @@ export class Tables {
   /** A filter that ignores all its rows may have ignored its CREATE too. */
   async #isLeftOut({ schema, table }: TableMap, signal: AbortSignal): Promise<boolean> {
     const { eventFilter, router } = this.#options;
-    if (["insert", "update", "delete"].some((eventType) => eventFilter.decide({ schema, table, eventType }) !== "ignore")) return false;
+    if (!eventFilter.ignoresAllRows(schema, table)) return false;
     const route = router.route(schema, table);
     return (await this.targetDefinition(route.schema, route.table, signal)) === null;
   }

@@ -5,7 +5,7 @@ import { findColumn, type IndexDefinition, ignoresForeignKeys, quoteTable, type 
 import type { SubtaskConfig } from "../../config/subtask-config.ts";
 import { dmErrors } from "../../errors.ts";
 import { mayReadColumn, ruleText } from "../../expression/core/rule-text.ts";
-import { createEventFilter, type EventFilter } from "../../filter/core/event-filter.ts";
+import { createEventFilter, type EventFilter, rowEvents } from "../../filter/core/event-filter.ts";
 import { isCascading } from "../../sync/core/foreign-key-roles.ts";
 import type { PlaceName } from "../../sync/core/written-statement.ts";
 
@@ -13,9 +13,8 @@ import type { PlaceName } from "../../sync/core/written-statement.ts";
 export type FilterRisks = (source: TableDefinition, existing: TableDefinition | null, logsCascades: boolean) => CodedError[];
 
 type Filters = Pick<SubtaskConfig, "filters" | "expressionFilters" | "caseSensitive"> & { readonly where?: string };
-type Change = (typeof changes)[number];
+type Change = (typeof rowEvents)[number];
 
-const changes = ["insert", "update", "delete"] as const;
 const verbs = { insert: "INSERT INTO", update: "UPDATE", delete: "DELETE FROM" };
 
 /** Functions on whose results a source may disagree with a filter. */
@@ -95,7 +94,7 @@ export function createFilterRisks(config: Filters, isMigrated: (schema: string, 
   const twinGaps = (source: TableDefinition) =>
     heldBack(source, "insert") === "some" &&
     !hasRowKey(source) &&
-    changes.some((change) => change !== "insert" && heldBack(source, change) !== "all")
+    rowEvents.some((change) => change !== "insert" && heldBack(source, change) !== "all")
       ? ["it has no key, so a change of a filtered row can hit a replicated one with the same values"]
       : [];
   const replaceGaps = (source: TableDefinition) =>
@@ -107,7 +106,7 @@ export function createFilterRisks(config: Filters, isMigrated: (schema: string, 
     config,
   );
   const ruleGaps = ({ schema, name }: PlaceName) => {
-    const passing = (filter: EventFilter) => changes.filter((eventType) => filter.decide({ schema, table: name, eventType }) === "do");
+    const passing = (filter: EventFilter) => rowEvents.filter((eventType) => filter.decide({ schema, table: name, eventType }) === "do");
     if (passing(events).length === 0 && passing(explicit).length > 0)
       return ['its Do rules name no change of rows, so all are ignored; add "all dml"'];
     return passing(events)

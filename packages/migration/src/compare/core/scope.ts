@@ -1,7 +1,7 @@
 /** Which of a source's tables are compared, and with what. */
 import type { SubtaskConfig } from "../../config/subtask-config.ts";
 import { whereOf } from "../../copy/core/extra-args.ts";
-import { createEventFilter } from "../../filter/core/event-filter.ts";
+import { createEventFilter, rowEvents } from "../../filter/core/event-filter.ts";
 import { createOnlineTables } from "../../filter/core/online-ddl.ts";
 import type { Route } from "../../filter/core/router.ts";
 import { selectionOf } from "../../filter/core/table-selection.ts";
@@ -25,7 +25,7 @@ export function scopeOfTask(config: SubtaskConfig, { ignoresSurplus = false } = 
   const rules = config.expressionFilters.filter(
     (rule) => !ignoresSurplus || rule.insertValueExpr + rule.updateOldValueExpr + rule.updateNewValueExpr !== "",
   );
-  const changes = ignoresSurplus ? ["insert", "update"] : ["insert", "update", "delete"];
+  const changes = rowEvents.filter((type) => !ignoresSurplus || type !== "delete");
   return {
     includes: (schema, table) => schema !== config.metaSchema && tables.tableAllowed(schema, table),
     route: (schema, table) => router.route(schema, table),

@@ -32,13 +32,15 @@ export interface EventFilter {
   decideStatement(statement: FilteredStatement): { readonly decision: FilterDecision; readonly eventType: string };
   /** Whether the `sql-pattern` of an Ignore rule matches. No other rule can show that a change logged as text is unwanted. */
   ignoresText(schema: string, table: string, sql: string): boolean;
+  /** Whether the table's inserts, updates and deletes are all ignored. */
+  ignoresAllRows(schema: string, table: string): boolean;
   /** Whether a rule for only some tables of the schema may decide on such a statement. */
   dependsOnTable(schema: string, eventTypes: readonly string[]): boolean;
   hasRulesFor(schema: string, table: string): boolean;
   readonly isEmpty: boolean;
 }
 
-const dml = ["insert", "update", "delete"] as const;
+export const rowEvents = ["insert", "update", "delete"] as const;
 
 /** DDL that loses data, or that a target or an older application may not take. */
 const incompatible = [
@@ -103,8 +105,8 @@ const ddl = [
 ] as const;
 
 const groups: Readonly<Record<string, readonly string[]>> = {
-  all: [...dml, ...ddl],
-  "all dml": dml,
+  all: [...rowEvents, ...ddl],
+  "all dml": rowEvents,
   "all ddl": ddl,
   "incompatible ddl changes": incompatible,
   "incompatible ddl change": incompatible,
@@ -119,12 +121,12 @@ const aliases: Readonly<Record<string, string>> = {
   "alter schema": "alter database",
 };
 
-export const eventNames: ReadonlySet<string> = new Set([...dml, ...ddl, ...Object.keys(groups)]);
+export const eventNames: ReadonlySet<string> = new Set([...rowEvents, ...ddl, ...Object.keys(groups)]);
 
 /** Whether the rule can keep an insert, update or delete from the target. */
 export function concernsRows({ action, events }: Pick<EventFilterRule, "action" | "events">): boolean {
   const named = events.flatMap((event) => expand(event));
-  return action === "Do" || (action === "Ignore" && dml.some((change) => named.includes(change)));
+  return action === "Do" || (action === "Ignore" && rowEvents.some((change) => named.includes(change)));
 }
 
 /** Names that do not exist; the configuration that has them is refused. */
@@ -172,6 +174,7 @@ export function createEventFilter(rules: readonly EventFilterRule[], options: { 
     hasRulesFor: (schema, table) => compiled.some((rule) => covers(rule, schema, table)),
     ignoresText: (schema, table, sql) =>
       compiled.some((rule) => rule.action === "Ignore" && covers(rule, schema, table) && matchesText(rule.sqlPatterns, sql)),
+    ignoresAllRows: (schema, table) => rowEvents.every((type) => decideStatement({ schema, table }, [type]).decision === "ignore"),
     dependsOnTable: (schema, eventTypes) =>
       compiled.some((rule) => {
         if (!rule.schema.matches(schema) || rule.table.text === "*") return false;
