@@ -24,7 +24,7 @@ const texts = ["", "a", "A", "a ", "ä", "ß", "it''s", "back\\\\slash", "x  y",
 const text = (random: Random) => `'${random.pick(texts)}'`;
 const number = (max: number) => (random: Random) => String(random.below(max) - (max >> 2));
 
-const types: readonly Omit<Column, "name">[] = [
+export const columnTypes: readonly Omit<Column, "name">[] = [
   { type: "TINYINT", value: number(300) },
   { type: "SMALLINT UNSIGNED", value: number(70_000) },
   { type: "INT", value: number(50) },
@@ -82,7 +82,7 @@ export class RandomRows {
   #createTable(name: string): string {
     const random = this.#random;
     const id: Column = { name: "id", type: "INT", value: number(40) };
-    const picked = Array.from({ length: random.between(1, 7) }, (_, at): Column => ({ name: `c${at}`, ...random.pick(types) }));
+    const picked = Array.from({ length: random.between(1, 7) }, (_, at): Column => ({ name: `c${at}`, ...random.pick(columnTypes) }));
     const columns = [id, ...picked];
     const isText = (column: Column | undefined) => column !== undefined && /^(VARCHAR\(400\)|TEXT)/.test(column.type);
     const [first] = picked;
