@@ -1,0 +1,131 @@
+/** Values that the source holds and that a target of another family or version would change. */
+import { type DatabaseServer, startMariadb, startMysql } from "@skein/servers";
+import { afterAll, beforeAll, describe, expect, onTestFinished, test } from "vitest";
+import { catchUp, check, dumpAndLoad, prepare, reportedDifferences, warningsOf } from "./testing/history.ts";
+import { expectEqual, world } from "./testing/running-unit.ts";
+
+const servers = new AsyncDisposableStack();
+let mariadb10: DatabaseServer;
+let mariadb11: DatabaseServer;
+let mysql8: DatabaseServer;
+let mysql9: DatabaseServer;
+beforeAll(async () => {
+  const own = (server: DatabaseServer) => servers.use(server);
+  [mariadb10, mariadb11, mysql8, mysql9] = await Promise.all([
+    startMariadb(world, { release: "mariadb" }).then(own),
+    startMariadb(world, { release: "mariadb-11" }).then(own),
+    startMysql(world, { release: "mysql-8" }).then(own),
+    startMysql(world, { release: "mysql-9" }).then(own),
+  ]);
+});
+afterAll(() => servers.disposeAsync());
+
+test("a NULL that the target would replace with an id stops the task", async () => {
+  const sql = "CREATE TABLE t (n INT AUTO_INCREMENT NULL, KEY (n)); INSERT INTO t VALUES (1); UPDATE t SET n = NULL";
+  await check(mariadb10, mysql9, { copied: "", logged: sql, stopsWith: 36104 });
+  await check(mariadb10, mysql9, { copied: sql, logged: "", stopsWith: 34019 });
+});
+
+test.each(["ujis", "eucjpms"])("a code of %s that only MySQL takes stops the task", async (charset) => {
+  const create = `CREATE TABLE t (id INT PRIMARY KEY, v VARCHAR(5) CHARSET ${charset}); INSERT t VALUES (1, x'8ea1')`;
+  const insert = "INSERT t VALUES (2, x'8ea0')";
+  await check(mysql8, mariadb10, { copied: `${create}; ${insert}`, logged: "DO 0", stopsWith: 36159 });
+  await check(mysql8, mariadb10, { copied: create, logged: insert, stopsWith: 36159 });
+});
+
+test("a byte that stands for no character stops a conversion to utf8mb4", async () => {
+  const create = (charset: string) => `CREATE TABLE t (id INT PRIMARY KEY, v VARCHAR(5) CHARSET ${charset})`;
+  const [prepared, copied] = [create("utf8mb4"), `${create("cp1251")}; INSERT t VALUES (1, x'd0')`];
+  const insert = "INSERT t VALUES (2, x'd098')";
+  for (const target of [mariadb11, mysql8, mysql9]) {
+    await expect(prepare(mariadb10, target, { prepared, copied: `${copied}; ${insert}`, logged: "DO 0" })).rejects.toThrow("\\x98");
+    await expect(catchUp(await prepare(mariadb10, target, { prepared, copied, logged: insert }))).rejects.toThrow("\\x98");
+    expect(await target.sql("SELECT v FROM d.t")).toEqual([{ v: "Р" }]);
+  }
+});
+
+test("a day that its month lacks can be the bound of a chunk", async () => {
+  const rows = Array.from({ length: 1200 }, (_, at) => `('2021-02-30', ${at})`).join();
+  const copied = `SET sql_mode = 'ALLOW_INVALID_DATES'; CREATE TABLE t (d DATE, n INT, PRIMARY KEY (d, n)); INSERT t VALUES ${rows}`;
+  for (const source of [mysql8, mysql9]) await check(source, mariadb10, { copied, logged: "DO 0" });
+});
+
+test("an sql_mode in the target's session changes no value", async () => {
+  const logged = "SET sql_mode = 'ALLOW_INVALID_DATES'; INSERT t VALUES (1, '1980-00-00'), (2, '2020-02-30')";
+  const config = await prepare(mariadb10, mariadb11, { copied: "CREATE TABLE t (id INT PRIMARY KEY, d DATE)", logged });
+  await catchUp({ ...config, to: { ...config.to, session: { sql_mode: "ANSI_QUOTES,NO_ZERO_IN_DATE,NO_ZERO_DATE" } } });
+  expect(await expectEqual(mariadb10, mariadb11, "d")).toBe(2);
+});
+
+test.each([
+  ["BIT(8)", "INT"],
+  ["BIT(8)", "VARCHAR(9)"],
+  ["INT", "BIT(16)"],
+])("%s keeps its number in a target's %s, copied or replicated", async (own, there) => {
+  const create = (type: string) => `CREATE TABLE t (id INT PRIMARY KEY, v ${type})`;
+  // Enough rows to fill a prepared statement.
+  const copied = `${create(own)}; INSERT t SELECT seq, 49 FROM seq_1_to_1500`;
+  await catchUp(await prepare(mariadb10, mariadb11, { prepared: create(there), copied, logged: "INSERT t VALUES (0, 49)" }));
+  expect(await mariadb11.sql("SELECT DISTINCT v + 0 n FROM d.t")).toEqual([{ n: "49" }]);
+});
+
+test("a load into MariaDB stops at a BIT for an integer column", async () => {
+  const load = dumpAndLoad(mariadb10, mariadb11, "CREATE TABLE t (v BIT(8)); INSERT t VALUES (49)", "CREATE TABLE t (v INT)");
+  await expect(load).rejects.toMatchObject({ code: 36104 });
+});
+
+describe("values that MySQL changes when it copies a table", () => {
+  const repeatedHour = `CREATE TABLE t (id INT PRIMARY KEY, at TIMESTAMP NULL, note TEXT, FULLTEXT (note));
+    SET time_zone = '+00:00'; INSERT INTO t VALUES (1, '2020-10-25 00:30:00', ''), (2, '2020-10-25 01:30:00', '')`;
+  beforeAll(async () => {
+    await mysql8.sql(`USE mysql; INSERT INTO time_zone VALUES (1, 'N'); INSERT INTO time_zone_name VALUES ('Europe/Berlin', 1);
+      INSERT INTO time_zone_transition_type VALUES (1, 0, 3600, 0, 'CET'), (1, 1, 7200, 1, 'CEST');
+      INSERT INTO time_zone_transition VALUES (1, 1585443600, 1), (1, 1603587600, 0)`);
+  });
+
+  test("a large table without a key is in doubt within the family too, if the source's zone has summer time", async () => {
+    const copied = `SET cte_max_recursion_depth = 1000000; CREATE TABLE t (n INT, at TIMESTAMP NULL);
+      INSERT t WITH RECURSIVE s (n) AS (SELECT 0 UNION ALL SELECT n + 1 FROM s WHERE n < 200000) SELECT n, NULL FROM s`;
+    const history = { copied, logged: "ALTER TABLE t MODIFY n BIGINT" };
+    onTestFinished(async () => void (await mysql8.sql("SET GLOBAL time_zone = DEFAULT")));
+    await mysql8.sql("SET GLOBAL time_zone = '+01:00'");
+    expect(await warningsOf(await prepare(mysql8, mysql9, history))).toEqual([]);
+    await mysql8.sql("SET GLOBAL time_zone = 'Europe/Berlin'");
+    expect(await warningsOf(await prepare(mysql8, mysql9, history))).toMatchObject([
+      { code: 36173, detail: expect.stringContaining("summer time") },
+    ]);
+  });
+
+  test.each(["ALTER TABLE t MODIFY id BIGINT", "OPTIMIZE TABLE t"])("a time in the repeated hour is reported after %s", async (sql) => {
+    const config = await prepare(mysql8, mariadb10, { copied: repeatedHour, logged: `SET time_zone = 'Europe/Berlin'; ${sql}` });
+    expect(await warningsOf(config)).toMatchObject([{ code: 36174, detail: expect.stringContaining("at is") }]);
+  });
+
+  test("an invalid date is reported", async () => {
+    const copied =
+      "SET sql_mode = ALLOW_INVALID_DATES; CREATE TABLE t (id INT PRIMARY KEY, day DATE); INSERT INTO t VALUES (1, '2021-02-30')";
+    const config = await prepare(mariadb10, mysql9, { copied, logged: "SET sql_mode = ''; ALTER TABLE t MODIFY id BIGINT" });
+    expect(await warningsOf(config)).toMatchObject([{ code: 36174, detail: expect.stringContaining('"0000-00-00" in the target') }]);
+  });
+});
+
+test("vectors without a key are found in MySQL", async () => {
+  const copied = "CREATE TABLE t (n INT, v VECTOR(1)); INSERT t VALUES (1, x'0000803f'), (1, x'00000040'), (1, x'00004040')";
+  const logged = `UPDATE t SET n = 2 WHERE HEX(v) = '00000040'; DELETE FROM t WHERE HEX(v) = '0000803F';
+    INSERT t SELECT seq, x'0000803f' FROM seq_3_to_300; UPDATE t SET n = -n WHERE n > 9; DELETE FROM t WHERE n < -99`;
+  await check(mariadb11, mysql9, { copied, logged });
+});
+
+test("zero dates in old rows do not stop an ALTER that MySQL ran without reading them", async () => {
+  const copied = "SET sql_mode = ''; CREATE TABLE t (id INT NOT NULL, at DATETIME, g INT AS (1)); INSERT t (id, at) VALUES (1, 0)";
+  await check(mysql8, mariadb10, {
+    copied,
+    logged: "SET sql_mode = DEFAULT; ALTER TABLE t ADD n INT AFTER id; ALTER TABLE t ADD PRIMARY KEY (id)",
+  });
+});
+
+test("old rows get the document null in a JSON NOT NULL column that MySQL adds", async () => {
+  const copied = "CREATE TABLE t (n INT); INSERT t VALUES (1), (2), (3)";
+  const logged = "ALTER TABLE t ADD j JSON NOT NULL FIRST, RENAME TO u; UPDATE u SET n = 4 WHERE n = 1; DELETE FROM u WHERE n = 2";
+  for (const source of [mysql8, mysql9]) expect(await reportedDifferences(source, mariadb11, { copied, logged })).toEqual([]);
+});
