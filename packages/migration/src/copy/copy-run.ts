@@ -12,10 +12,10 @@ import type { CopyStore, CopyTableRow } from "./copy-store.ts";
 import type { ChunkKey } from "./core/chunk-plan.ts";
 import type { TableKind } from "./core/row-rules.ts";
 import { nextState, type TableEvent, type TableState } from "./core/table-state.ts";
+import type { NameChanges } from "./name-changes.ts";
 import type { PreparedShape } from "./prepared-writer.ts";
 import type { RowCondition } from "./row-condition.ts";
 import type { SharedSnapshot } from "./shared-snapshot.ts";
-import type { SnapshotChanges } from "./snapshot-changes.ts";
 import type { SourceDefinition } from "./source.ts";
 import type { TargetTablePlace } from "./structures.ts";
 
@@ -81,13 +81,15 @@ export interface CopyTable {
   reading: TableReading | null;
   /** Where its rows are read, and its structure there; null if they may be read at any time. */
   snapshot: TableSnapshot | null;
+  /** Since its low watermark, for a table that is read without a snapshot. */
+  names?: Pick<TableSnapshot, "changes" | "source">;
   /** The snapshot that all its rows come from; null if there is none, or if an earlier run read some. */
   readIn: SharedSnapshot | null;
 }
 
 export interface TableSnapshot {
   readonly shared: SharedSnapshot;
-  readonly changes: SnapshotChanges;
+  readonly changes: NameChanges;
   readonly source: SourceDefinition;
   /** The table does not need it: if it is lost, the chunks stay and the rest is read later. */
   readonly isOptional: boolean;

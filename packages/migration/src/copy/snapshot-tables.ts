@@ -16,10 +16,10 @@ import { isLoggedInPart } from "./core/row-image.ts";
 import { lacksTransactions, needsOneMoment } from "./core/row-rules.ts";
 import { outOfMoment, sharedSnapshots, snapshotGroups, type TableFacts } from "./core/snapshot-groups.ts";
 import { isRead } from "./core/table-state.ts";
+import { NameChanges } from "./name-changes.ts";
 import { readDefinitions } from "./read-definitions.ts";
 import { SharedSnapshot } from "./shared-snapshot.ts";
 import { openLocked, openSnapshot } from "./snapshot.ts";
-import { SnapshotChanges } from "./snapshot-changes.ts";
 import { countMoves, leanestRowImage, logsEveryCascade, openSource, type SourceDefinition } from "./source.ts";
 import { type Admission, sourceWork } from "./source-link.ts";
 import { targetKey } from "./structures.ts";
@@ -141,7 +141,7 @@ export async function openSnapshots(
     const after = await readDefinitions(tables, isLocked ? (opened.connections[0] as Connection) : control, signal);
     if (tables.some((table) => !after.get(table) || after.get(table)?.text !== before.get(table)?.text)) continue;
     const shared = new SharedSnapshot(opened);
-    const changes = new SnapshotChanges(run, opened.position, moves);
+    const changes = new NameChanges(run, opened.position, moves);
     for (const table of tables) {
       table.snapshot = { shared, changes, source: after.get(table) as SourceDefinition, isOptional: optional.has(table), isLocked };
       move(table, { kind: "release" });

@@ -7,7 +7,8 @@ import { type CopyRun, type CopyTable, move, restartsMax, saveRow, type TableSna
 import { chunkKey, remainingStretches } from "./core/chunk-plan.ts";
 import { lostDigits } from "./core/lost-digits.ts";
 import { needsOneMoment } from "./core/row-rules.ts";
-import { endOfLog, lowWatermark, readDefinition, type SourceDefinition, SourceFailure, sourceTable } from "./source.ts";
+import { NameChanges } from "./name-changes.ts";
+import { countMoves, endOfLog, lowWatermark, readDefinition, type SourceDefinition, SourceFailure, sourceTable } from "./source.ts";
 import { retried, type SourceLink, type SourceReader, sourceWork } from "./source-link.ts";
 import { hasLeftPlace, prepareTargetTable } from "./structures.ts";
 import { clearTable, finishTable, leaveToUser, makePlace, markGone } from "./table-place.ts";
@@ -24,6 +25,7 @@ export async function beginTable(run: CopyRun, table: CopyTable, link: SourceLin
   const read = () => sourceWork(() => readDefinition(connection, schema, name, signal), signal);
   let before = await read();
   if (await continueOrClear(run, table, before, signal)) return;
+  const moves = await sourceWork(() => countMoves(connection, signal), signal);
   let low: Position;
   for (let tries = 1; ; tries++) {
     low = await sourceWork(() => lowWatermark(run.world, connection, signal), signal);
@@ -41,6 +43,7 @@ export async function beginTable(run: CopyRun, table: CopyTable, link: SourceLin
   if (place === null) return move(table, { kind: "park" });
   const isTargetOurs = place.isNew || table.row.isTargetOurs;
   await saveRow(run, table, { state: "copying", low, high: null, definition: before.definition, isTargetOurs });
+  table.names = { changes: new NameChanges(run, low, moves), source: before };
   table.reading = planReading(run, table, before.text, key, place);
   move(table, { kind: "readInChunks", left: remainingStretches([]) });
 }
@@ -52,7 +55,8 @@ async function continueOrClear(run: CopyRun, table: CopyTable, source: SourceDef
     const key = chunkKey(source.definition, run.flavor);
     const isSame = JSON.stringify(source.definition) === JSON.stringify(table.row.definition);
     // With a high watermark it needed a snapshot, which is lost.
-    if (isSame && key !== null && table.row.high === null) {
+    if (isSame && key !== null && table.row.low !== null && table.row.high === null) {
+      table.names = { changes: new NameChanges(run, table.row.low, null), source };
       const done = await run.store.chunks(table.schema, table.table, signal);
       const place = await prepareTargetTable(run.target, source, table.route, signal, run);
       table.place = place;
@@ -157,7 +161,7 @@ async function holdUnchanged(
   }
 }
 
-/** All its rows are in the target: the high watermark, if the structure is still the one of the low watermark. */
+/** All its rows are in the target: the high watermark, if it is still the table of the low watermark, with the same structure. */
 export async function endTable(run: CopyRun, table: CopyTable, link: SourceLink, signal: AbortSignal): Promise<void> {
   const isBroken = table.state.kind === "broken";
   move(table, { kind: "end" });
@@ -174,9 +178,10 @@ export async function endTable(run: CopyRun, table: CopyTable, link: SourceLink,
   const isAltered = place !== undefined && (await hasLeftPlace(run.target, table.route, place, signal));
   if (isAltered) await leaveToUser(run, table, signal);
   const needsSnapshot = snapshot?.isOptional === false;
+  const names = snapshot ?? table.names;
   const isUnchanged = async () =>
     now?.text === table.reading?.text &&
-    (snapshot === null || !(await retried(link, (connection) => snapshot.changes.hasChanged(snapshot.source, connection, signal), signal)));
+    (names === undefined || !(await retried(link, (connection) => names.changes.hasChanged(names.source, connection, signal), signal)));
   if (!isBroken && !isAltered && (needsSnapshot || (await isUnchanged()))) {
     await refuseLostDigits(run, table, await link.get(), signal);
     const position = snapshot?.shared.isExact === true ? snapshot.shared.position : high;

@@ -50,6 +50,8 @@ export async function randomDeployment(random: Random, source: DatabaseServer): 
     () => (keys.some(({ child }) => child === table) ? keys.filter(({ child }) => child === table).map(drop) : link(table, other)),
     () => [...incoming.map(drop), `DROP TABLE ${table}`],
     () => [`RENAME TABLE ${table} TO ${unused}`],
+    () => [`DROP TABLE ${other}`, `RENAME TABLE ${table} TO ${other}`, `CREATE TABLE ${table} LIKE ${other}`],
+    () => [`RENAME TABLE ${table} TO ${unused}, ${other} TO ${table}, ${unused} TO ${other}`],
     () => [
       ...incoming.map(drop),
       `ALTER TABLE ${table} MODIFY id ${width} AUTO_INCREMENT`,

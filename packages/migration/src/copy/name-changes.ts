@@ -1,6 +1,6 @@
 /**
- * A snapshot holds rows, not names. If a table, a partition or a column gives up its name before it is read, the read shows whatever has
- * the name by then, without an error, and replication would repeat the change.
+ * Reads go by name, even in a snapshot. If a table, a partition or a column gives up its name before its last chunk is read, the read shows
+ * whatever has the name by then, without an error, and replication would repeat the change.
  */
 import { isCodedError, Semaphore, type World } from "@skein/base";
 import { type Connection, comparePositions, type Position, type QueryEvent } from "@skein/mysql";
@@ -20,21 +20,21 @@ interface Run {
   readonly config: SubtaskConfig;
 }
 
-export class SnapshotChanges {
+export class NameChanges {
   readonly #run: Run;
-  readonly #movesBefore: string;
+  readonly #movesBefore: string | null;
   readonly #turn = new Semaphore(1);
   readonly #logged = new Map<string, { isHarmful: boolean }>();
   #readUpTo: Position;
 
-  /** `movesBefore` is from `countMoves`, before the snapshot was opened. */
-  constructor(run: Run, position: Position, movesBefore: string) {
+  /** `position` is the low watermark, and `movesBefore` from `countMoves` before it; null if that was in an earlier run. */
+  constructor(run: Run, position: Position, movesBefore: string | null) {
     this.#run = run;
     this.#readUpTo = position;
     this.#movesBefore = movesBefore;
   }
 
-  /** Whether a read of the table may no longer show the snapshot's values. New columns and indexes do no harm. */
+  /** Whether a read of the table may show other values than replication expects. New columns and indexes do no harm. */
   async hasChanged({ definition, text }: SourceDefinition, connection: Connection, signal: AbortSignal): Promise<boolean> {
     const present = await readDefinition(connection, definition.schema, definition.name, signal);
     // InnoDB refuses to read a table that was rebuilt since the snapshot. Other engines show their newest rows.

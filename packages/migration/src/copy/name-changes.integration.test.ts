@@ -1,8 +1,8 @@
-/** Tables that the source changes after a snapshot was opened, and before they are read in it. */
+/** Tables that the source changes after their low watermark, and before they are read to the end. */
 import { nodeWorld } from "@skein/base";
 import { type DatabaseServer, startMariadb, startMysql } from "@skein/servers";
 import { afterAll, beforeAll, describe, expect, test } from "vitest";
-import { catchUp, prepare } from "../sync/testing/history.ts";
+import { catchUp, copyWith, prepare } from "../sync/testing/history.ts";
 import { expectEqual, never, world } from "../sync/testing/running-unit.ts";
 import { testSubtask } from "../testing/subtask.ts";
 import { loadCopyState } from "./copy-store.ts";
@@ -52,6 +52,36 @@ describe.each([
   describe.each(["all", "full"] as const)("task-mode %s", (mode) => {
     test.each(harmful)("copies the table again after %s", async (change) => {
       expect(await migrate(mode, change)).toBeGreaterThan(3);
+    });
+  });
+
+  describe.each(["goes on", "is interrupted"])("between two chunks, while the copy %s", (way) => {
+    test.each([
+      "DROP TABLE y; RENAME TABLE z TO y; CREATE TABLE z LIKE y",
+      "RENAME TABLE z TO x, y TO z, x TO y",
+      "ALTER TABLE z DROP v; ALTER TABLE z RENAME COLUMN w TO v; ALTER TABLE z ADD w INT",
+    ])("no row is lost to %s", async (change) => {
+      const rows = Array.from({ length: 3000 }, (_, id) => `(${id}, 1, 2)`).join();
+      const logged = `CREATE TABLE y (id INT PRIMARY KEY, v INT, w INT); CREATE TABLE z LIKE y; INSERT y VALUES (1, 3, 4); INSERT z VALUES ${rows}`;
+      await prepare(source, target, { copied: "DO 0", logged });
+      const usual = testSubtask(source, target, { mode: "all", name: "chunked" });
+      const config = { ...usual, dumper: { ...usual.dumper, threads: 1 } };
+      let changed: Promise<unknown> | undefined;
+      const pace = async () => {
+        const status = copy.status();
+        if (status.kind !== "Load" || !status.load.tables.some(({ finishedRows }) => finishedRows > 1)) return;
+        await (changed ??= source.sql(`USE d; ${change}`));
+        if (way === "is interrupted") throw new Error("interrupted");
+      };
+      await using copy = createCopyUnit(world, config, { worker: "w1", pace, chunkBytes: 16_384 });
+      if (way === "goes on") await copy.run(never);
+      else {
+        await expect(copy.run(never)).rejects.toThrow("interrupted");
+        await copyWith(config);
+      }
+      await using connection = await openSource(world, config.to, never);
+      await catchUp(config, world, await loadCopyState(connection, config, source.family, never));
+      expect(await expectEqual(source, target, "d")).toBeGreaterThanOrEqual(3000);
     });
   });
 
