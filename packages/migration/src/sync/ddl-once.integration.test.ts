@@ -1,6 +1,7 @@
 import { type DatabaseServer, openSql, type SqlSession, startMariadb, startMysql } from "@skein/servers";
 import { afterAll, beforeAll, describe, expect, test } from "vitest";
 import { testSubtask } from "../testing/subtask.ts";
+import { catchUp, prepare } from "./testing/history.ts";
 import { expectEqual, expectSameStructures, start, synced, world } from "./testing/running-unit.ts";
 
 async function until(holds: () => Promise<boolean>): Promise<void> {
@@ -11,7 +12,7 @@ async function until(holds: () => Promise<boolean>): Promise<void> {
   throw new Error("it never became true");
 }
 
-describe("a worker that dies between a DDL and its checkpoint", () => {
+describe("a run that ends between a DDL and its checkpoint", () => {
   let source: DatabaseServer;
   let mariadb: DatabaseServer;
   let mysql: DatabaseServer;
@@ -71,6 +72,15 @@ describe("a worker that dies between a DDL and its checkpoint", () => {
       done: "SELECT 1 FROM s.red WHERE v = 2",
     },
     {
+      name: "a table takes the name of one that leaves the task",
+      setup: `CREATE TABLE red (v INT PRIMARY KEY); CREATE TABLE blue LIKE red; INSERT INTO blue VALUES (2);
+        CREATE DATABASE IF NOT EXISTS attic`,
+      ddl: "RENAME TABLE red TO attic.red, blue TO red",
+      held: "blue",
+      waiting: "RENAME TABLE `s`.`blue`",
+      done: "SELECT 1 FROM s.red WHERE v = 2",
+    },
+    {
       name: "an index gets its name from the server",
       setup: "CREATE TABLE note (id INT PRIMARY KEY, k INT); INSERT INTO note VALUES (1, 1)",
       ddl: "ALTER TABLE note ADD INDEX (k)",
@@ -94,7 +104,10 @@ describe("a worker that dies between a DDL and its checkpoint", () => {
   ])("$name once", async ({ setup, ddl, held, waiting, done, ...rest }) => {
     const target = "isTranslated" in rest ? mysql : mariadb;
     await using watcher = await openSql(target);
-    const config = testSubtask(source, target, { name: "once" });
+    const config = testSubtask(source, target, {
+      name: "once",
+      blockAllowList: { doDbs: [], ignoreDbs: ["attic"], doTables: [], ignoreTables: [] },
+    });
     // A target that is used for the first time has not seen it being created.
     await source.sql("DROP DATABASE IF EXISTS skein_mark");
     let running = start(config);
@@ -119,5 +132,22 @@ describe("a worker that dies between a DDL and its checkpoint", () => {
     } finally {
       await running.kill();
     }
+  });
+
+  test.each(["Replace", "Inject"] as const)("%s takes effect although steps of the statement have run", async (op) => {
+    const config = await prepare(source, mariadb, { copied: "DO 0", logged: "CREATE TABLE t (id INT PRIMARY KEY, v INT)" });
+    await catchUp(config);
+    // The whole statement is refused for `a`, then `b` is added alone, and the unique key is refused.
+    const alter = "ALTER TABLE d.t ADD a INT, ADD b INT, ADD UNIQUE (v), ADD c INT";
+    await mariadb.sql("ALTER TABLE d.t ADD a INT; INSERT d.t (id, v) VALUES (1, 1), (2, 1)");
+    await source.sql(`${alter}; INSERT d.t VALUES (1, 2, 3, 4, 5)`);
+    const stopped = start(config);
+    expect((await stopped.ended).error).toMatchObject({ code: 10006 });
+    await mariadb.sql("DELETE FROM d.t");
+    await stopped.unit.handleError({ op, binlogPos: "", sqls: ["CREATE TABLE d.told (id INT)", ...(op === "Replace" ? [alter] : [])] });
+    await catchUp(config);
+    expect(await mariadb.sql("SHOW TABLES FROM d LIKE 'told'")).toHaveLength(1);
+    await mariadb.sql("DROP TABLE d.told");
+    expect(await expectSameStructures(source, mariadb, "d")).toBe(1);
   });
 });

@@ -6,12 +6,14 @@
  *   record (place, step, before) → DDL in the target → … → checkpoint after the statement
  */
 
+import { hexDigest } from "@skein/base";
 import { type Position, type QueryEvent, quoteTable } from "@skein/mysql";
 import { classifyTargetErrno } from "../target/core/classify.ts";
 import { bytesOf, metaTableOptions, textLiteral, textOf } from "../target/core/meta-tables.ts";
 import { type JobWaiter, untilJobsEnd } from "../target/ddl-jobs.ts";
 import type { Target } from "../target/target.ts";
 import { isMissingTable, refusalIn } from "../target/target-errors.ts";
+import type { Operator } from "./core/operators.ts";
 import type { PlaceName } from "./core/written-statement.ts";
 
 /** By name: the CREATE statement, or null where there is no such table. */
@@ -25,12 +27,18 @@ interface StepRecord {
   readonly skipped: readonly number[];
 }
 
+/** Numbers mean something only within one text, so an operator's statements have a record of their own. */
+interface Author {
+  readonly id: string;
+  readonly signature: string;
+}
+
 export interface Step {
   /** In the target: all whose structure or name changes. */
   readonly tables: readonly PlaceName[];
   /** Its rows are exchanged with a partition's, or its values between columns, which its definition may not reveal. */
   readonly exchanged?: PlaceName | undefined;
-  /** Safe to repeat: DROP, TRUNCATE and statements about schemas. */
+  /** Safe to repeat until the next step begins: DROP, TRUNCATE and statements about schemas. */
   readonly isRepeatable: boolean;
   /** `hasRun` is consulted if the connection is lost. Returns false if the target already has the change. */
   readonly execute: (hasRun: (signal: AbortSignal) => Promise<boolean>) => Promise<boolean>;
@@ -58,8 +66,11 @@ export class DdlSteps {
   #end: Position | null = null;
   readonly #target: Target;
   readonly #table: string;
-  /** The previous run's record; undefined until it is read. */
-  #record: StepRecord | null | undefined;
+  /** The previous run's, by the id of their row. */
+  readonly #records = new Map<string, StepRecord | null>();
+  #author: Author;
+  /** This run has begun another statement than the recorded one. */
+  #hasMovedOn = false;
   #place = "";
   #next = 0;
   #skipped: number[] = [];
@@ -70,25 +81,45 @@ export class DdlSteps {
     this.#makeWay = makeWay;
     this.#target = target;
     this.#table = target.metaTable("ddl_step");
+    this.#author = { id: target.sourceId, signature: "" };
+  }
+
+  /** The previous run's, if it is of the current statement. */
+  get #record(): StepRecord | null {
+    const record = this.#records.get(this.#author.id);
+    return record?.place === this.#place ? record : null;
   }
 
   /** A previous run started the current statement. */
   get isRepeat(): boolean {
-    return this.#record?.place === this.#place;
+    return this.#record !== null;
   }
 
   /** A previous run got as far as the next step. It has passed the checks before it, and the table may already have changed. */
   get hasPassedChecks(): boolean {
-    return this.isRepeat && (this.#record?.step ?? -1) >= this.#next;
+    return (this.#record?.step ?? -1) >= this.#next;
   }
 
   /** The steps that follow are those of this statement, or of one part of it. */
   async begin(event: QueryEvent, signal: AbortSignal, part = ""): Promise<void> {
-    if (this.#record === undefined) this.#record = await this.#read(signal);
-    this.#place = part === "" ? statementKey(event) : `${statementKey(event)} ${part}`;
+    const { id, signature } = this.#author;
+    if (!this.#records.has(id)) this.#records.set(id, await this.#read(signal));
+    this.#place = [statementKey(event), part, signature].filter((text) => text !== "").join(" ");
     this.#end = event.end;
     this.#next = 0;
     this.#skipped = [];
+  }
+
+  /** The steps of `work` are those of an operator's statements. */
+  async instructed<T>({ kind, sqls }: Operator, event: QueryEvent, signal: AbortSignal, work: () => Promise<T>): Promise<T> {
+    const own = [this.#author, this.#place, this.#next, this.#skipped] as const;
+    this.#author = { id: `${this.#target.sourceId} ${kind}`, signature: hexDigest("sha256", Buffer.from(sqls.join(";"))) };
+    try {
+      await this.begin(event, signal);
+      return await work();
+    } finally {
+      [this.#author, this.#place, this.#next, this.#skipped] = own;
+    }
   }
 
   async run(step: Step, signal: AbortSignal): Promise<StepOutcome> {
@@ -100,8 +131,10 @@ export class DdlSteps {
 
   /** Null if the step is still to run. */
   async #earlierOutcome(number: number, step: Step, signal: AbortSignal): Promise<StepOutcome | null> {
-    const record = this.isRepeat ? this.#record : null;
-    if (record == null || step.isRepeatable) return null;
+    const record = this.#record;
+    if (record === null) return null;
+    // A later step may have given its name to another table. A task that was set back may have created the table again.
+    if (step.isRepeatable && (number >= record.step || this.#hasMovedOn)) return null;
     if (number < record.step) return record.skipped.includes(number) ? "wasThere" : "ranBefore";
     return number === record.step && (await this.#hasChanged(record.before, step, signal)) ? "ranBefore" : null;
   }
@@ -114,6 +147,7 @@ export class DdlSteps {
   async #execute(number: number, step: Step, signal: AbortSignal): Promise<StepOutcome> {
     const save = (before: Look) => this.#save({ place: this.#place, step: number, before, skipped: this.#skipped }, signal);
     const before = await this.#look(step, signal);
+    this.#hasMovedOn ||= this.#author.signature === "" && !this.isRepeat;
     await save(before);
     const hasRun = async (within: AbortSignal) => !step.isRepeatable && (await this.#hasChanged(before, step, within));
     try {
@@ -146,7 +180,7 @@ export class DdlSteps {
       ],
       signal,
     );
-    const id = textLiteral(this.#target.sourceId);
+    const id = textLiteral(this.#author.id);
     const { rows } = await this.#target.query(`SELECT place, step, \`before\` FROM ${this.#table} WHERE id = ${id}`, signal);
     const [row] = rows;
     if (row === undefined) return null;
@@ -157,7 +191,7 @@ export class DdlSteps {
 
   async #save({ place, step, before, skipped }: StepRecord, signal: AbortSignal): Promise<void> {
     const state = JSON.stringify(skipped.length === 0 ? before : { ...before, skipped });
-    const values = [textLiteral(this.#target.sourceId), textLiteral(place), String(step), textLiteral(state)];
+    const values = [textLiteral(this.#author.id), textLiteral(place), String(step), textLiteral(state)];
     const statement = `REPLACE INTO ${this.#table} (id, place, step, \`before\`) VALUES (${values.join(", ")})`;
     await this.#target.transaction([statement], { signal, repeat: () => [statement] });
   }

@@ -16,6 +16,7 @@ import { type DdlWay, ddlWay } from "./core/ddl-way.ts";
 import { excerpt } from "./core/excerpt.ts";
 import { isIgnored, judgeSequences } from "./core/judge-statement.ts";
 import type { EventPlace } from "./core/log-order.ts";
+import type { Operator } from "./core/operators.ts";
 import { type Rename, renamesOf } from "./core/rename-evidence.ts";
 import { encodingDifference, modeDifference } from "./core/session-differences.ts";
 import { treatmentOf } from "./core/statement-treatment.ts";
@@ -126,7 +127,7 @@ export class DdlHandler {
     await this.#steps.begin(event, signal);
     const outcome = await (shards === null
       ? this.#instructed(logged, place.start, null, signal)
-      : this.#sharded(shards, logged, place, signal).run());
+      : this.#sharded(shards, logged, place, signal));
     if (outline !== null && treatmentOf(outline).kind === "follow") await this.#restoreKeys(outline, event, signal);
     if (outline?.what === "create table" && outcome.executed > 0) await startCounter(this.#options, logged, signal);
     await noteAlteredTables(this.#options, logged, outcome.changes, signal);
@@ -157,11 +158,11 @@ export class DdlHandler {
     definitions.warn(`${name} ${reason}`, () => dmErrors.rowsInDoubt([name, reason]));
   }
 
-  #sharded(shards: SourceShards, logged: LoggedDdl, place: EventPlace, signal: AbortSignal): ShardDdl {
+  #sharded(shards: SourceShards, logged: LoggedDdl, place: EventPlace, signal: AbortSignal): Promise<DdlOutcome> {
     const { event, outline } = logged;
     const { operators, operatorFilter } = this.#options;
-    const isReplaced = operators.at(place.start).some(({ kind }) => kind === "replace");
-    const judged = isReplaced ? { rebuilt: this.#forOperator, eventFilter: operatorFilter } : { rebuilt: this.#rebuilt };
+    const replacement = operators.at(place.start).find(({ kind }) => kind === "replace");
+    const judged = replacement !== undefined ? { rebuilt: this.#forOperator, eventFilter: operatorFilter } : { rebuilt: this.#rebuilt };
     const sharded: ShardDdl = new ShardDdl(
       { ...this.#options, ...judged, shards, steps: this.#steps, zones: this.#zones, charsets: this.#charsets },
       {
@@ -174,7 +175,7 @@ export class DdlHandler {
         replicate: () => this.#instructed(logged, place.start, sharded, signal),
       },
     );
-    return sharded;
+    return replacement === undefined ? sharded.run() : this.#steps.instructed(replacement, event, signal, () => sharded.run());
   }
 
   /** The statement, or what an operator has put in its place. */
@@ -183,17 +184,20 @@ export class DdlHandler {
     const { event } = logged;
     const told = operators.meet(start);
     const outcomes: DdlOutcome[] = [];
-    for (const { kind, sqls } of told) {
-      if (kind === "inject") outcomes.push(await this.#forOperator.run(parseOwn(this.#options, sqls.join(";\n")), event, signal));
-    }
+    const carryOut = (operator: Operator) => {
+      const statements = parseOwn(this.#options, operator.sqls.join(";\n"));
+      return this.#steps.instructed(operator, event, signal, () =>
+        operator.kind === "inject"
+          ? this.#forOperator.run(statements, event, signal)
+          : this.#forOperator.replace(logged.tryStatements() ?? [], statements, event, signal),
+      );
+    };
+    for (const operator of told) if (operator.kind === "inject") outcomes.push(await carryOut(operator));
     const instead = told.find(({ kind }) => kind !== "inject");
     if (instead?.kind === "skip") {
       log.info("statement is skipped on request", { position: start.offset, file: start.file });
       outcomes.push(await this.#rebuilt.skip(logged.tryStatements() ?? [], event, signal));
-    } else if (instead !== undefined)
-      outcomes.push(
-        await this.#forOperator.replace(logged.tryStatements() ?? [], parseOwn(this.#options, instead.sqls.join(";\n")), event, signal),
-      );
+    } else if (instead !== undefined) outcomes.push(await carryOut(instead));
     else outcomes.push(await this.#statement(logged, sharded, signal));
     return merge(outcomes);
   }
