@@ -213,6 +213,15 @@ describe.each([
   ])("has no tables of %s beside it if the copy ends after step %d", async (_tool, count, steps) => {
     expect(await migrate(steps.slice(0, count).join(";"), steps.slice(count).join(";"))).toEqual(["u"]);
   });
+
+  test.each([
+    ["gh-ost", ghost],
+    ["pt-online-schema-change", percona],
+  ])("is copied again if %s began before the first table's turn", async (_tool, [early, ...rest]) => {
+    const { replicate } = await copyWith(pair(), rest.join(";"), {}, "DO 0", "DO 0", early);
+    await replicate();
+    expect(await expectEqual(...pair(), "d")).toBe(1);
+  });
 });
 
 const pairs: [string, () => Pair][] = [

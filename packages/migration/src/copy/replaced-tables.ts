@@ -35,9 +35,8 @@ export async function parkReplacedTables(
       // A filter that keeps the table from being renamed is to keep its rows. Replication stops at the statement.
       if (eventFilter.decide({ schema: to.schema, table: to.name, eventType: "rename table", sql }) !== "do") continue;
       if (isLike && eventFilter.hasRulesFor(to.schema, to.name)) continue;
-      const wasCopied = (table?: CopyTable) => table?.row.low != null && comparePositions(table.row.low, end) < 0;
       const table = find(run, to);
-      if (table?.state.kind === "finished" && wasCopied(table) && !wasCopied(find(run, from))) replaced.add(table);
+      if (table?.state.kind === "finished" && wasCopied(table, end) && !wasCopied(find(run, from), end)) replaced.add(table);
     }
   } catch (error) {
     signal.throwIfAborted();
@@ -63,7 +62,8 @@ async function* loggedReplacements(run: CopyRun, connection: Connection, begin: 
     if (event.kind !== "query") continue;
     const outline = outlineOf(event, server);
     if (outline === null) continue;
-    shadows?.watch(outline, event);
+    // Replication begins at the lowest watermark, so it knows nothing of a tool's earlier steps.
+    if (run.tables.some((table) => wasCopied(table, event.end))) shadows?.watch(outline, event);
     // Replication turns a tool's swap into an ALTER.
     for (const rename of renamesOf(outline, event.schema))
       if (shadows?.take(rename.from) !== true) yield { ...rename, end: event.end, sql: event.sql, isLike: false };
@@ -108,6 +108,10 @@ async function hasNewerTable(run: CopyRun, connection: Connection, sinceSeconds:
 function outlineOf(event: QueryEvent, server: LoggingServer): StatementOutline | null {
   if (event.role !== "statement" || !/\b(?:RENAME|CREATE)\b/i.test(event.sql)) return null;
   return outlineEvent(event, server);
+}
+
+function wasCopied(table: CopyTable | undefined, end: Position): boolean {
+  return table?.row.low != null && comparePositions(table.row.low, end) < 0;
 }
 
 function find({ tables }: CopyRun, { schema, name }: PlaceName): CopyTable | undefined {
