@@ -1,6 +1,6 @@
 /** Tables that the source changes after their low watermark, and before they are read to the end. */
-import { nodeWorld } from "@skein/base";
-import { type DatabaseServer, startMariadb, startMysql } from "@skein/servers";
+import { nodeWorld, Secret } from "@skein/base";
+import { type DatabaseServer, openSql, startMariadb, startMysql } from "@skein/servers";
 import { afterAll, beforeAll, describe, expect, test } from "vitest";
 import { catchUp, copyWith, prepare } from "../sync/testing/history.ts";
 import { expectEqual, never, world } from "../sync/testing/running-unit.ts";
@@ -55,34 +55,62 @@ describe.each([
     });
   });
 
+  const twoTables = `CREATE TABLE y (id INT PRIMARY KEY, v INT, w INT); CREATE TABLE z LIKE y; INSERT y VALUES (1, 3, 4);
+    INSERT z VALUES ${Array.from({ length: 3000 }, (_, id) => `(${id}, 1, 2)`).join()}`;
+
+  /** Calls `change` once `y` and the first chunk of `z` are copied, and `begin` at each table's turn. Resumes if it throws. */
+  async function migrateChunks(change: () => Promise<unknown>, { begin = async () => {}, user = "" } = {}): Promise<void> {
+    await prepare(source, target, { copied: "DO 0", logged: twoTables });
+    const usual = testSubtask(source, target, { mode: "all", name: "chunked" });
+    const blockAllowList = { ...usual.blockAllowList, ignoreDbs: ["skein_mark"] };
+    const from = user === "" ? usual.from : { ...usual.from, user, password: new Secret("") };
+    const config = { ...usual, from, blockAllowList, dumper: { ...usual.dumper, threads: 1 } };
+    let changed: Promise<unknown> | undefined;
+    const pace = async () => {
+      const status = copy.status();
+      if (status.kind === "Load" && status.load.tables.some(({ finishedRows }) => finishedRows > 1)) await (changed ??= change());
+    };
+    const at = async (point: string) => void (point === "copy:begin" && (await begin()));
+    await using copy = createCopyUnit(nodeWorld({ faults: { at } }), config, { worker: "w1", pace, chunkBytes: 16_384 });
+    await copy.run(never).catch(async (error: unknown) => {
+      expect(error).toHaveProperty("message", expect.stringContaining("interrupted"));
+      await copyWith(config);
+    });
+    await using connection = await openSource(world, config.to, never);
+    await catchUp(usual, world, await loadCopyState(connection, config, source.family, never));
+    expect(await expectEqual(source, target, "d")).toBeGreaterThanOrEqual(3000);
+  }
+
   describe.each(["goes on", "is interrupted"])("between two chunks, while the copy %s", (way) => {
     test.each([
       "DROP TABLE y; RENAME TABLE z TO y; CREATE TABLE z LIKE y",
       "RENAME TABLE z TO x, y TO z, x TO y",
       "ALTER TABLE z DROP v; ALTER TABLE z RENAME COLUMN w TO v; ALTER TABLE z ADD w INT",
-    ])("no row is lost to %s", async (change) => {
-      const rows = Array.from({ length: 3000 }, (_, id) => `(${id}, 1, 2)`).join();
-      const logged = `CREATE TABLE y (id INT PRIMARY KEY, v INT, w INT); CREATE TABLE z LIKE y; INSERT y VALUES (1, 3, 4); INSERT z VALUES ${rows}`;
-      await prepare(source, target, { copied: "DO 0", logged });
-      const usual = testSubtask(source, target, { mode: "all", name: "chunked" });
-      const config = { ...usual, dumper: { ...usual.dumper, threads: 1 } };
-      let changed: Promise<unknown> | undefined;
-      const pace = async () => {
-        const status = copy.status();
-        if (status.kind !== "Load" || !status.load.tables.some(({ finishedRows }) => finishedRows > 1)) return;
-        await (changed ??= source.sql(`USE d; ${change}`));
+    ])("no row is lost to %s", (change) =>
+      migrateChunks(async () => {
+        await source.sql(`USE d; ${change}`);
         if (way === "is interrupted") throw new Error("interrupted");
-      };
-      await using copy = createCopyUnit(world, config, { worker: "w1", pace, chunkBytes: 16_384 });
-      if (way === "goes on") await copy.run(never);
-      else {
-        await expect(copy.run(never)).rejects.toThrow("interrupted");
-        await copyWith(config);
-      }
-      await using connection = await openSource(world, config.to, never);
-      await catchUp(config, world, await loadCopyState(connection, config, source.family, never));
-      expect(await expectEqual(source, target, "d")).toBeGreaterThanOrEqual(3000);
-    });
+      }),
+    );
+  });
+
+  // Without PROCESS, MySQL's watermark needs a global lock, which waits for the RENAME.
+  const privileges = release === "mariadb" ? ["PROCESS", "RELOAD"] : ["PROCESS"];
+  test.each(privileges)("no row is lost to a RENAME that began before the table's turn, with %s", async (privilege) => {
+    await source.sql(`DROP USER IF EXISTS copier; CREATE USER copier;
+      GRANT SELECT, REPLICATION CLIENT, REPLICATION SLAVE, ${privilege} ON *.* TO copier`);
+    await using reader = await openSql(source);
+    let turns = 0;
+    let renamed: Promise<unknown> | undefined;
+    const begin = async () => {
+      if (++turns !== 2) return;
+      // Locks are taken in the order of the names, so `z` stays free.
+      await reader.query("CREATE TABLE d.a (id INT PRIMARY KEY); BEGIN; SELECT * FROM d.a");
+      renamed = source.sql("USE d; RENAME TABLE a TO b, y TO x, z TO y; CREATE TABLE z LIKE y");
+      const waits = "SELECT 1 FROM information_schema.PROCESSLIST WHERE STATE LIKE '%metadata lock'";
+      await expect.poll(() => source.sql(waits), { timeout: 30_000 }).toHaveLength(1);
+    };
+    await migrateChunks(() => Promise.all([reader.query("COMMIT"), renamed]), { begin, user: "copier" });
   });
 
   test("a table is copied again if it got an engine without snapshots", async () => {

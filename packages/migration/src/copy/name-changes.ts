@@ -3,7 +3,7 @@
  * whatever has the name by then, without an error, and replication would repeat the change.
  */
 import { isCodedError, Semaphore, type World } from "@skein/base";
-import { type Connection, comparePositions, type Position, type QueryEvent } from "@skein/mysql";
+import { type Connection, comparePositions, MysqlServerError, type Position, type QueryEvent } from "@skein/mysql";
 import type { SubtaskConfig } from "../config/subtask-config.ts";
 import { endpointOf } from "../endpoint.ts";
 import { isServerFault } from "../errors.ts";
@@ -27,7 +27,7 @@ export class NameChanges {
   readonly #logged = new Map<string, { isHarmful: boolean }>();
   #readUpTo: Position;
 
-  /** `position` is the low watermark, and `movesBefore` from `countMoves` before it; null if that was in an earlier run. */
+  /** `position` is the low watermark, and `movesBefore` from `countEndedMoves` before it, or null if that is unknown. */
   constructor(run: Run, position: Position, movesBefore: string | null) {
     this.#run = run;
     this.#readUpTo = position;
@@ -40,8 +40,8 @@ export class NameChanges {
     // InnoDB refuses to read a table that was rebuilt since the snapshot. Other engines show their newest rows.
     if (present === null || present.definition.engine !== definition.engine) return true;
     const isAltered = present.text !== text;
-    // The binlog is large, so it needs a reason to be read. A slow exchange of a partition may have been counted before the snapshot.
-    if (!isAltered && !/\bPARTITION BY\b/.test(text) && (await countMoves(connection, signal)) === this.#movesBefore) return false;
+    // The binlog is large, so it needs a reason to be read.
+    if (!isAltered && (await countMoves(connection, signal)) === this.#movesBefore) return false;
     await this.#readLog(connection, signal).catch((error: unknown) => {
       signal.throwIfAborted();
       // Such a task needs no binlog, and warns of changed tables at its end.
@@ -69,6 +69,20 @@ export class NameChanges {
     const keys = concernedNames(outline, event.schema).map(({ schema, name }) => foldedKeyOf(schema, name));
     const isHarmful = keys.length > 1 || retiresColumn(event, server);
     for (const key of keys) if (isHarmful || !this.#logged.has(key)) this.#logged.set(key, { isHarmful });
+  }
+}
+
+/** Servers count a statement when it begins, and it may then wait long for a lock. Null unless all that are counted are seen to have ended. */
+export async function countEndedMoves(connection: Connection, signal: AbortSignal): Promise<string | null> {
+  const moves = await countMoves(connection, signal);
+  try {
+    // Without PROCESS the list just lacks the other sessions, whereas this view is refused.
+    await connection.query("SELECT COUNT(*) FROM information_schema.INNODB_CMP", signal);
+    const { rows } = await connection.query("SELECT LEFT(INFO, 4096) FROM information_schema.PROCESSLIST WHERE INFO IS NOT NULL", signal);
+    return rows.some(([sql]) => /\b(?:ALTER|RENAME)\b/i.test(sql ?? "")) ? null : moves;
+  } catch (error) {
+    if (error instanceof MysqlServerError) return null;
+    throw error;
   }
 }
 

@@ -16,11 +16,11 @@ import { isLoggedInPart } from "./core/row-image.ts";
 import { lacksTransactions, needsOneMoment } from "./core/row-rules.ts";
 import { outOfMoment, sharedSnapshots, snapshotGroups, type TableFacts } from "./core/snapshot-groups.ts";
 import { isRead } from "./core/table-state.ts";
-import { NameChanges } from "./name-changes.ts";
+import { countEndedMoves, NameChanges } from "./name-changes.ts";
 import { readDefinitions } from "./read-definitions.ts";
 import { SharedSnapshot } from "./shared-snapshot.ts";
 import { openLocked, openSnapshot } from "./snapshot.ts";
-import { countMoves, leanestRowImage, logsEveryCascade, openSource, type SourceDefinition } from "./source.ts";
+import { leanestRowImage, logsEveryCascade, openSource, type SourceDefinition } from "./source.ts";
 import { type Admission, sourceWork } from "./source-link.ts";
 import { targetKey } from "./structures.ts";
 import { clearTable } from "./table-place.ts";
@@ -125,7 +125,7 @@ export async function openSnapshots(
     await using control = await sourceWork(() => openSource(run.world, run.config.from, signal), signal);
     await sourceWork(() => admit(control, signal), signal);
     const before = await readDefinitions(tables, control, signal);
-    const moves = await sourceWork(() => countMoves(control, signal), signal);
+    const moves = await sourceWork(() => countEndedMoves(control, signal), signal);
     const opening = isLocked
       ? openLocked(run.world, run.config, tables, signal)
       : openSnapshot(run.world, run.config, { consistency: consistency ?? "auto", connections, tables, usesSavepoints: isOffered }, signal);

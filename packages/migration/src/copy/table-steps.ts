@@ -7,8 +7,8 @@ import { type CopyRun, type CopyTable, move, restartsMax, saveRow, type TableSna
 import { chunkKey, remainingStretches } from "./core/chunk-plan.ts";
 import { lostDigits } from "./core/lost-digits.ts";
 import { needsOneMoment } from "./core/row-rules.ts";
-import { NameChanges } from "./name-changes.ts";
-import { countMoves, endOfLog, lowWatermark, readDefinition, type SourceDefinition, SourceFailure, sourceTable } from "./source.ts";
+import { countEndedMoves, NameChanges } from "./name-changes.ts";
+import { endOfLog, lowWatermark, readDefinition, type SourceDefinition, SourceFailure, sourceTable } from "./source.ts";
 import { retried, type SourceLink, type SourceReader, sourceWork } from "./source-link.ts";
 import { hasLeftPlace, prepareTargetTable } from "./structures.ts";
 import { clearTable, finishTable, leaveToUser, makePlace, markGone } from "./table-place.ts";
@@ -25,7 +25,7 @@ export async function beginTable(run: CopyRun, table: CopyTable, link: SourceLin
   const read = () => sourceWork(() => readDefinition(connection, schema, name, signal), signal);
   let before = await read();
   if (await continueOrClear(run, table, before, signal)) return;
-  const moves = await sourceWork(() => countMoves(connection, signal), signal);
+  const moves = await sourceWork(() => countEndedMoves(connection, signal), signal);
   let low: Position;
   for (let tries = 1; ; tries++) {
     low = await sourceWork(() => lowWatermark(run.world, connection, signal), signal);
