@@ -21,7 +21,7 @@ describe.each([
   ["mariadb", "mysql"],
   ["mysql", "mariadb"],
 ] as const)("mass changes from %s to %s", (from, to) => {
-  test.each(seeds({ fixed: 2, fresh: 0.5 }))("seed %i", async (seed) => {
+  test.each(seeds({ fixed: 2, fresh: 0.4 }))("seed %i", async (seed) => {
     const random = seededRandom(seed, from);
     const [source, target] = [all[from], all[to]];
     const tables = Array.from({ length: 4 }, (_, at) => new BulkTable(random, `t${at}`));

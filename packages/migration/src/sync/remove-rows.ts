@@ -66,14 +66,15 @@ async function copiesParsedFromText(session: RowSession, list: RemovalList): Pro
 
 async function removeCopies(session: RowSession, list: RemovalList): Promise<void> {
   const { plan } = list;
+  const hasIndex = plan.indexes.length > 0;
   if (list.rows.length < listRowsMin) return await session.execute(deleteEach(list));
-  if (!plan.hasIndex) {
+  if (!hasIndex) {
     const canVerify = session.hasDeleteReturning && plan.scansInOrder && plan.hasSavepoints;
     const remove = canVerify && hasKeyLikeColumn(list) ? removeAndVerify : removeFirstMatches;
     if (await remove(session, list, roughCondition(list))) return;
   }
   const condition = listCondition(list);
-  if (!plan.hasIndex && (await removeFirstMatches(session, list, condition))) return;
+  if (!hasIndex && (await removeFirstMatches(session, list, condition))) return;
 
   const { rows: groups } = await session.query(countQuery(plan, condition));
   if (groups.every((group) => group.at(-1) === "1")) {
@@ -89,7 +90,7 @@ async function removeCopies(session: RowSession, list: RemovalList): Promise<voi
     surplus.set(row, copies);
     surplusCount += copies;
   }
-  if (plan.hasIndex && surplusCount >= scanSurplusMin && (await removeFirstMatches(session, list, condition))) return;
+  if (hasIndex && surplusCount >= scanSurplusMin && (await removeFirstMatches(session, list, condition))) return;
 
   // A row with few surviving copies is deleted with the list, and those are inserted again. One with many gets its own DELETE.
   const tableRowsMin = surplusCount + copiesIn(list);

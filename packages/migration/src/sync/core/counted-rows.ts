@@ -23,6 +23,8 @@ const listBytesMax = 8 * 1024 * 1024;
 /** Upper bound of what a value adds to a list besides its own bytes: quotes, casts, its column's name. */
 const valueBytesSpare = 64;
 const sampleRows = 64;
+/** The target searches an index for every combination of its columns' values. */
+const rangesPerRowMax = 8;
 
 export function removalLists(changes: ReadonlyMap<TablePlan, CountedChanges>, limits: StatementLimits): RemovalList[] {
   return [...changes].flatMap(([plan, { rows }]) => {
@@ -84,11 +86,35 @@ export function deleteEach({ plan, rows, limits }: RemovalList): ByteString[] {
 
 /** True for every copy of every row of the list. */
 export function listCondition({ plan, rows }: RemovalList): ByteString {
-  return anyOf(
-    plan.columns,
-    rows.map(({ row }) => row),
-    [],
-  );
+  const all = rows.map(({ row }) => row);
+  const exact = anyOf(plan.columns, all, []);
+  const lookups = indexLookups(plan, all);
+  // Planning a list of whole rows takes quadratic time, so IF hides it from the optimizer.
+  return lookups.length === 0 ? exact : [...lookups, `IF(${exact},1,0)`].join(" AND ");
+}
+
+/** A list of values for each leading column of the index that best tells the rows apart. None if that would read far more rows. */
+function indexLookups({ indexes }: TablePlan, rows: readonly Row[]): ByteString[] {
+  const sample = rows.slice(0, sampleRows);
+  const variety = (columns: readonly PlanColumn[]) =>
+    columns.length === 0 ? 0 : new Set(sample.map((row) => columns.map((column) => valueOf(column, row)).join())).size;
+  const distinct = (column: PlanColumn) => [...new Map(rows.map((row) => [valueOf(column, row), row])).values()];
+  const searched = indexes.map((index) => leading(index, (column) => imageOf(column).sql === column.sqlName));
+  const varietyMax = Math.max(...searched.map(variety));
+  for (const index of searched.toSorted((a, b) => variety(b) - variety(a))) {
+    let ranges = 1;
+    const listed = leading(index, (column) => {
+      ranges *= distinct(column).length;
+      return imageOf(column).isLong !== true && ranges <= rows.length * rangesPerRowMax;
+    });
+    if (variety(listed) * 2 > varietyMax) return listed.map((column) => anyOf([column], distinct(column), []));
+  }
+  return [];
+}
+
+function leading(columns: readonly PlanColumn[], holds: (column: PlanColumn) => boolean): readonly PlanColumn[] {
+  const end = columns.findIndex((column) => !holds(column));
+  return end < 0 ? columns : columns.slice(0, end);
 }
 
 /** Compares only the column that best tells the rows apart. Several times cheaper than `listCondition`, but may match other rows too. */

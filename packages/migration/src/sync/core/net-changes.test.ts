@@ -370,3 +370,14 @@ describe("S1, S2, S3, S7: parallel application against the serial result", () =>
     },
   );
 });
+
+test.each([
+  ["", 1],
+  [", KEY (b)", 3],
+])("120 rows of a table with PRIMARY KEY (a, b)%s are deleted in %i statements", (index, count) => {
+  const pairs = plan(`CREATE TABLE t (a INT NOT NULL, b INT NOT NULL, PRIMARY KEY (a, b)${index})`);
+  const changes = new NetChanges();
+  for (let at = 0; at < 120; at++) changes.delete(pairs, [at, at], false);
+  const roomy = { ...limits, lanesMax: 1, statementRowsMax: 500, statementBytesMax: 100_000 };
+  expect(statementsOf(planBatch(changes, roomy))).toHaveLength(count);
+});

@@ -19,6 +19,9 @@ export interface StatementLimits {
 /** Room for the command byte and the server's parser overhead. */
 export const packetBytesSpare = 1024;
 
+/** Planning conditions that are joined by OR takes quadratic time if several indexes fit them. */
+const conditionsMax = 50;
+
 /** `evict` deletes the other rows that hold one of the row's unique values. */
 export type StatementKind = "insert" | "replace" | "update" | "delete" | "evict";
 
@@ -49,10 +52,9 @@ export class StatementGroups {
     if (text === null) return;
     const group = this.#group(kind, plan, assigned);
     const isAlone = !limits.multipleRows || (plan.overwritesSingly && (kind === "replace" || kind === "update"));
-    if (
-      group.rows > 0 &&
-      (isAlone || group.rows >= limits.statementRowsMax || group.text.length + text.length > limits.statementBytesMax)
-    ) {
+    const isCondition = kind === "evict" || (kind === "delete" && !isValueList(plan));
+    const rowsMax = isCondition && plan.indexes.length > 1 ? Math.min(conditionsMax, limits.statementRowsMax) : limits.statementRowsMax;
+    if (group.rows > 0 && (isAlone || group.rows >= rowsMax || group.text.length + text.length > limits.statementBytesMax)) {
       this.#close(group);
     }
     if (!removes(kind) && text.length + group.head.length + group.tail.length > limits.packetBytesMax - packetBytesSpare) {
@@ -61,7 +63,7 @@ export class StatementGroups {
       group.statements.push(...large.around(group.head + short + group.tail));
       return;
     }
-    group.text += group.rows === 0 ? text : kind === "evict" || (kind === "delete" && !isValueList(plan)) ? ` OR ${text}` : `,${text}`;
+    group.text += group.rows === 0 ? text : isCondition ? ` OR ${text}` : `,${text}`;
     group.rows++;
   }
 

@@ -85,8 +85,8 @@ export interface TablePlan {
   readonly isSequence: boolean;
   /** A MERGE table: its rows lie in other tables, and change under their names too. */
   readonly isUnion: boolean;
-  /** The target may find rows by their values without scanning the table. */
-  readonly hasIndex: boolean;
+  /** By which the target may find rows without scanning the table: of each index, the leading columns that are written. */
+  readonly indexes: readonly (readonly PlanColumn[])[];
   /** Every scan of the target table returns rows in the same order, with concurrent inserts last. */
   readonly scansInOrder: boolean;
   /** A text that is equal for rows with the same values only. */
@@ -243,7 +243,11 @@ export function planTable(
     mayBeStale: false,
     isSequence,
     isUnion,
-    hasIndex: target.indexes.some(({ parts }) => position.has(parts[0]?.column?.toLowerCase() ?? "")),
+    indexes: target.indexes.flatMap(({ parts }) => {
+      const written = parts.map(({ column }) => position.get(column?.toLowerCase() ?? "") ?? -1);
+      const end = [...written, -1].indexOf(-1);
+      return end === 0 ? [] : [written.slice(0, end).map((at) => columns[at] as PlanColumn)];
+    }),
     scansInOrder:
       dialect !== "tidb" &&
       /^innodb$/i.test(target.engine ?? "innodb") &&

@@ -40,7 +40,7 @@ const layouts = [
   "PRIMARY KEY (@k, @u)",
   "PRIMARY KEY (n), UNIQUE (@k), UNIQUE (@u)",
   "UNIQUE (@k), KEY (n)",
-  "KEY (@k)",
+  "KEY (@k), KEY (@u, n)",
 ];
 
 /** Enough for several lanes of a batch, and for the copy's prepared statements. */
@@ -62,7 +62,8 @@ export class BulkTable {
   constructor(random: Random, name: string) {
     this.#random = random;
     this.name = name;
-    const [k, u] = [random.pick(keyTypes), random.pick(keyTypes)];
+    const spelled = keyTypes.filter(({ spellings }) => spellings.length > 1);
+    const [k, u] = [random.pick(random.chance(0.5) ? spelled : keyTypes), random.pick(keyTypes)];
     this.#keys = { k, u };
     this.#value = random.pick(valueTypes);
     const part = (column: string, { prefix }: KeyType) => (prefix === undefined ? column : `${column}(${prefix})`);
@@ -80,7 +81,10 @@ export class BulkTable {
     const shift = random.below(3);
     const column = random.pick(["k", "u"] as const);
     const moved = `${column} = ${this.#key(column, `(n + ${shift})`)}`;
+    const respelled = () => `UPDATE IGNORE ${this.name} SET k = ${this.#key("k", "n")} WHERE n % 5 = 1`;
     return random.pick([
+      // The keys in between come and go within a batch.
+      Array.from({ length: 4 }, respelled).join(";"),
       `INSERT IGNORE ${this.name} ${this.#rows(some("i"), shift)}`,
       `REPLACE ${this.name} ${this.#rows(some("i"), shift)}`,
       `INSERT IGNORE ${this.name} ${this.#rows(some("i"), shift)} ON DUPLICATE KEY UPDATE k = VALUES(k), v = VALUES(v)`,
