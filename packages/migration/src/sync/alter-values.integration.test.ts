@@ -477,3 +477,18 @@ describe("the rows of a table", () => {
     expect(await doubtsOf(config)).toEqual([]);
   });
 });
+
+test("a bound in a prepared statement is computed in the source's time zone, which is not logged", async () => {
+  const add =
+    "ALTER TABLE t REORGANIZE PARTITION p INTO (PARTITION o VALUES LESS THAN (UNIX_TIMESTAMP('1970-01-02')), PARTITION p VALUES LESS THAN MAXVALUE)";
+  await source.sql("SET GLOBAL time_zone = '+09:00'");
+  try {
+    await check(source, target, {
+      copied:
+        "CREATE TABLE t (at INT PRIMARY KEY) PARTITION BY RANGE (at) (PARTITION p VALUES LESS THAN MAXVALUE); INSERT t VALUES (1), (80000)",
+      logged: `SET time_zone = DEFAULT; PREPARE s FROM "${add}"; EXECUTE s; ALTER TABLE t DROP PARTITION o`,
+    });
+  } finally {
+    await source.sql("SET GLOBAL time_zone = DEFAULT");
+  }
+});

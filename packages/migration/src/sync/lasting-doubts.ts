@@ -22,7 +22,7 @@ import type { PlaceName } from "./core/written-statement.ts";
 import type { DdlHandlerOptions } from "./ddl-options.ts";
 import type { LoggedDdl } from "./logged-ddl.ts";
 import { commentVersion } from "./server-defaults.ts";
-import type { TimeZones } from "./time-zones.ts";
+import { hasZonedBound, type TimeZones } from "./time-zones.ts";
 
 const yearSeconds = 365 * 86_400;
 
@@ -178,7 +178,7 @@ function addedColumns(before: TableDefinition | null, after: TableDefinition): C
 
 /** What the statement may have computed for another season than its own; null if nothing. */
 export function zonedPart(before: TableDefinition | null, after: TableDefinition, sql: string): string | null {
-  if (/\bVALUES\b.*\bUNIX_TIMESTAMP\b/is.test(sql) && after.partitioning !== undefined) return "a partition's bound";
+  if (hasZonedBound(sql) && after.partitioning !== undefined) return "a partition's bound";
   // A constant default also fills the inserts whose row image omits the column.
   const isNewConstant = ({ name, type, defaultSql = "" }: ColumnDefinition) =>
     type.name === "timestamp" &&

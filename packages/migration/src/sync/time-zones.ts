@@ -19,6 +19,11 @@ interface Period {
 
 const daySeconds = 86_400;
 
+export function hasZonedBound(sql: string): boolean {
+  const bounds = sql.search(/\bVALUES\b/i);
+  return bounds >= 0 && /\bUNIX_TIMESTAMP\b/i.test(sql.slice(bounds));
+}
+
 export class TimeZones {
   readonly #options: TimeZonesOptions;
   /** Caches whether the target knows each zone name. */
@@ -41,6 +46,13 @@ export class TimeZones {
     const isKnown = this.#known.get(zone) ?? (await knowsZone(this.#options.target, zone, signal));
     this.#known.set(zone, isKnown);
     return isKnown ? zone : (zoneOffset(zone, timestamp) ?? zone);
+  }
+
+  /** A prepared statement computes its partitions' bounds early, and is then logged without the zone. Most sessions have the source's. */
+  async completed(event: QueryEvent, signal: AbortSignal): Promise<QueryEvent> {
+    if (event.timeZone !== null || !hasZonedBound(event.sql)) return event;
+    const { rows } = await (await this.#options.source()).query("SELECT @@global.time_zone", signal);
+    return { ...event, timeZone: rows[0]?.[0] ?? null };
   }
 
   /** False if an offset stands in for a zone, whose offset may change over the years. */
