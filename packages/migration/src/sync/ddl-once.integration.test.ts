@@ -150,4 +150,22 @@ describe("a run that ends between a DDL and its checkpoint", () => {
     await mariadb.sql("DROP TABLE d.told");
     expect(await expectSameStructures(source, mariadb, "d")).toBe(1);
   });
+
+  test("a corrected replacement does not repeat the statements that it shares with the first", async () => {
+    const swapped = "ALTER TABLE d.t RENAME COLUMN a TO b, RENAME COLUMN b TO a";
+    const copied = "CREATE TABLE t (id INT PRIMARY KEY, a INT, b INT); INSERT t VALUES (1, 1, 2), (2, 1, 2)";
+    const stopping = { schemaPattern: "d", tablePattern: "", events: ["alter table"], sqlPatterns: [], action: "Error" } as const;
+    const usual = await prepare(source, mariadb, { copied, logged: `${swapped}, ADD KEY k (a)` });
+    const config = { ...usual, name: "corrected", filters: [stopping] };
+    for (const [code, key] of [
+      [36015, "UNIQUE"],
+      [10006, "KEY"],
+    ]) {
+      const stopped = start(config);
+      expect((await stopped.ended).error).toMatchObject({ code });
+      await stopped.unit.handleError({ op: "Replace", binlogPos: "", sqls: [swapped, `ALTER TABLE d.t ADD ${key} k (a)`] });
+    }
+    await catchUp(config);
+    expect(await expectSameStructures(source, mariadb, "d")).toBe(2);
+  });
 });

@@ -7,13 +7,13 @@
  */
 
 import { hexDigest } from "@skein/base";
-import { type Position, type QueryEvent, quoteTable } from "@skein/mysql";
+import { type DdlStatement, type Position, type QueryEvent, quoteTable } from "@skein/mysql";
 import { classifyTargetErrno } from "../target/core/classify.ts";
 import { bytesOf, metaTableOptions, textLiteral, textOf } from "../target/core/meta-tables.ts";
 import { type JobWaiter, untilJobsEnd } from "../target/ddl-jobs.ts";
 import type { Target } from "../target/target.ts";
 import { isMissingTable, refusalIn } from "../target/target-errors.ts";
-import type { Operator } from "./core/operators.ts";
+import type { OperatorKind } from "./core/operators.ts";
 import type { PlaceName } from "./core/written-statement.ts";
 
 /** By name: the CREATE statement, or null where there is no such table. */
@@ -25,12 +25,6 @@ interface StepRecord {
   readonly before: Look;
   /** The earlier steps that ended as `wasThere`, which decides the steps that follow them. */
   readonly skipped: readonly number[];
-}
-
-/** Numbers mean something only within one text, so an operator's statements have a record of their own. */
-interface Author {
-  readonly id: string;
-  readonly signature: string;
 }
 
 export interface Step {
@@ -68,7 +62,8 @@ export class DdlSteps {
   readonly #table: string;
   /** The previous run's, by the id of their row. */
   readonly #records = new Map<string, StepRecord | null>();
-  #author: Author;
+  /** Numbers mean something only within one text, so each kind of instruction has a record of its own. */
+  #instruction: OperatorKind | null = null;
   /** This run has begun another statement than the recorded one. */
   #hasMovedOn = false;
   #place = "";
@@ -81,13 +76,18 @@ export class DdlSteps {
     this.#makeWay = makeWay;
     this.#target = target;
     this.#table = target.metaTable("ddl_step");
-    this.#author = { id: target.sourceId, signature: "" };
+  }
+
+  get #id(): string {
+    return this.#instruction === null ? this.#target.sourceId : `${this.#target.sourceId} ${this.#instruction}`;
   }
 
   /** The previous run's, if it is of the current statement. */
   get #record(): StepRecord | null {
-    const record = this.#records.get(this.#author.id);
-    return record?.place === this.#place ? record : null;
+    const record = this.#records.get(this.#id);
+    if (record?.place === this.#place) return record;
+    const isPassed = this.#instruction !== null && record?.place.startsWith(`${this.#place} `) === true;
+    return isPassed ? { place: this.#place, step: Number.POSITIVE_INFINITY, before: {}, skipped: [] } : null;
   }
 
   /** A previous run started the current statement. */
@@ -102,24 +102,31 @@ export class DdlSteps {
 
   /** The steps that follow are those of this statement, or of one part of it. */
   async begin(event: QueryEvent, signal: AbortSignal, part = ""): Promise<void> {
-    const { id, signature } = this.#author;
-    if (!this.#records.has(id)) this.#records.set(id, await this.#read(signal));
-    this.#place = [statementKey(event), part, signature].filter((text) => text !== "").join(" ");
+    if (!this.#records.has(this.#id)) this.#records.set(this.#id, await this.#read(signal));
+    this.#place = part === "" ? statementKey(event) : `${statementKey(event)} ${part}`;
     this.#end = event.end;
     this.#next = 0;
     this.#skipped = [];
   }
 
   /** The steps of `work` are those of an operator's statements. */
-  async instructed<T>({ kind, sqls }: Operator, event: QueryEvent, signal: AbortSignal, work: () => Promise<T>): Promise<T> {
-    const own = [this.#author, this.#place, this.#next, this.#skipped] as const;
-    this.#author = { id: `${this.#target.sourceId} ${kind}`, signature: hexDigest("sha256", Buffer.from(sqls.join(";"))) };
+  async instructed<T>(kind: OperatorKind, event: QueryEvent, signal: AbortSignal, work: () => Promise<T>): Promise<T> {
+    const own = [this.#instruction, this.#place, this.#next, this.#skipped] as const;
+    this.#instruction = kind;
     try {
       await this.begin(event, signal);
       return await work();
     } finally {
-      [this.#author, this.#place, this.#next, this.#skipped] = own;
+      [this.#instruction, this.#place, this.#next, this.#skipped] = own;
     }
+  }
+
+  /** An operator's statement is known by its text and those before it, so a corrected instruction does not repeat what it shares. */
+  noteStatement(statement: DdlStatement): void {
+    if (this.#instruction === null) return;
+    this.#place += ` ${hexDigest("sha256", Buffer.from(JSON.stringify(statement))).slice(0, 12)}`;
+    this.#next = 0;
+    this.#skipped = [];
   }
 
   async run(step: Step, signal: AbortSignal): Promise<StepOutcome> {
@@ -147,7 +154,7 @@ export class DdlSteps {
   async #execute(number: number, step: Step, signal: AbortSignal): Promise<StepOutcome> {
     const save = (before: Look) => this.#save({ place: this.#place, step: number, before, skipped: this.#skipped }, signal);
     const before = await this.#look(step, signal);
-    this.#hasMovedOn ||= this.#author.signature === "" && !this.isRepeat;
+    this.#hasMovedOn ||= this.#instruction === null && !this.isRepeat;
     await save(before);
     const hasRun = async (within: AbortSignal) => !step.isRepeatable && (await this.#hasChanged(before, step, within));
     try {
@@ -180,7 +187,7 @@ export class DdlSteps {
       ],
       signal,
     );
-    const id = textLiteral(this.#author.id);
+    const id = textLiteral(this.#id);
     const { rows } = await this.#target.query(`SELECT place, step, \`before\` FROM ${this.#table} WHERE id = ${id}`, signal);
     const [row] = rows;
     if (row === undefined) return null;
@@ -191,7 +198,7 @@ export class DdlSteps {
 
   async #save({ place, step, before, skipped }: StepRecord, signal: AbortSignal): Promise<void> {
     const state = JSON.stringify(skipped.length === 0 ? before : { ...before, skipped });
-    const values = [textLiteral(this.#author.id), textLiteral(place), String(step), textLiteral(state)];
+    const values = [textLiteral(this.#id), textLiteral(place), String(step), textLiteral(state)];
     const statement = `REPLACE INTO ${this.#table} (id, place, step, \`before\`) VALUES (${values.join(", ")})`;
     await this.#target.transaction([statement], { signal, repeat: () => [statement] });
   }

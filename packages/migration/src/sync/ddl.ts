@@ -162,8 +162,8 @@ export class DdlHandler {
   #sharded(shards: SourceShards, logged: LoggedDdl, place: EventPlace, signal: AbortSignal): Promise<DdlOutcome> {
     const { event, outline } = logged;
     const { operators, operatorFilter } = this.#options;
-    const replacement = operators.at(place.start).find(({ kind }) => kind === "replace");
-    const judged = replacement !== undefined ? { rebuilt: this.#forOperator, eventFilter: operatorFilter } : { rebuilt: this.#rebuilt };
+    const isReplaced = operators.at(place.start).some(({ kind }) => kind === "replace");
+    const judged = isReplaced ? { rebuilt: this.#forOperator, eventFilter: operatorFilter } : { rebuilt: this.#rebuilt };
     const sharded: ShardDdl = new ShardDdl(
       { ...this.#options, ...judged, shards, steps: this.#steps, zones: this.#zones, charsets: this.#charsets },
       {
@@ -176,7 +176,7 @@ export class DdlHandler {
         replicate: () => this.#instructed(logged, place.start, sharded, signal),
       },
     );
-    return replacement === undefined ? sharded.run() : this.#steps.instructed(replacement, event, signal, () => sharded.run());
+    return isReplaced ? this.#steps.instructed("replace", event, signal, () => sharded.run()) : sharded.run();
   }
 
   /** The statement, or what an operator has put in its place. */
@@ -187,7 +187,7 @@ export class DdlHandler {
     const outcomes: DdlOutcome[] = [];
     const carryOut = (operator: Operator) => {
       const statements = parseOwn(this.#options, operator.sqls.join(";\n"));
-      return this.#steps.instructed(operator, event, signal, () =>
+      return this.#steps.instructed(operator.kind, event, signal, () =>
         operator.kind === "inject"
           ? this.#forOperator.run(statements, event, signal)
           : this.#forOperator.replace(logged.tryStatements() ?? [], statements, event, signal),

@@ -77,6 +77,7 @@ export class RebuiltDdl {
     const outcomes: DdlOutcome[] = [];
     for (const statement of statements) {
       if (statement.kind === "other") continue;
+      this.#options.steps.noteStatement(statement);
       const whole = withStoredNames(statement, event.schema, this.#options);
       checkSwap(this.#options, whole, event);
       for (const single of await this.#split(whole, event, signal)) outcomes.push(await this.#single(single, event, signal));
