@@ -81,16 +81,18 @@ export interface CopyTable {
   reading: TableReading | null;
   /** Where its rows are read, and its structure there; null if they may be read at any time. */
   snapshot: TableSnapshot | null;
-  /** Since its low watermark, for a table that is read without a snapshot. */
-  names?: Pick<TableSnapshot, "changes" | "source">;
   /** The snapshot that all its rows come from; null if there is none, or if an earlier run read some. */
   readIn: SharedSnapshot | null;
 }
 
-export interface TableSnapshot {
-  readonly shared: SharedSnapshot;
-  readonly changes: NameChanges;
+/** A table's structure at its low watermark, and what has happened to names since. */
+export interface TableOrigin {
   readonly source: SourceDefinition;
+  readonly changes: NameChanges;
+}
+
+export interface TableSnapshot extends TableOrigin {
+  readonly shared: SharedSnapshot;
   /** The table does not need it: if it is lost, the chunks stay and the rest is read later. */
   readonly isOptional: boolean;
   /** Its lock keeps DDL away. After somebody's FLUSH TABLES, any other connection that opens the table waits for that lock. */
@@ -101,8 +103,7 @@ export interface TableSnapshot {
 export interface TableReading {
   readonly key: ChunkKey;
   readonly place: TargetTablePlace;
-  /** The SHOW CREATE TABLE text at the low watermark. */
-  readonly text: string;
+  readonly origin: TableOrigin;
   /** Starts small, then adapts to the row size of the last chunk. */
   chunkRows: number;
   isMeasured: boolean;

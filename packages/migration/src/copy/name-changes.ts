@@ -13,7 +13,7 @@ import { foldedKeyOf } from "../sync/core/table-key.ts";
 import { concernedNames } from "../sync/core/written-statement.ts";
 import { LogHistory } from "../sync/log-history.ts";
 import { readLoggingServer } from "../sync/server-defaults.ts";
-import { countMoves, endOfLog, readDefinition, type SourceDefinition } from "./source.ts";
+import { countMoves, endOfLog, type SourceDefinition } from "./source.ts";
 
 interface Run {
   readonly world: World;
@@ -35,8 +35,12 @@ export class NameChanges {
   }
 
   /** Whether a read of the table may show other values than replication expects. New columns and indexes do no harm. */
-  async hasChanged({ definition, text }: SourceDefinition, connection: Connection, signal: AbortSignal): Promise<boolean> {
-    const present = await readDefinition(connection, definition.schema, definition.name, signal);
+  async hasChanged(
+    { definition, text }: SourceDefinition,
+    present: SourceDefinition | null,
+    connection: Connection,
+    signal: AbortSignal,
+  ): Promise<boolean> {
     // InnoDB refuses to read a table that was rebuilt since the snapshot. Other engines show their newest rows.
     if (present === null || present.definition.engine !== definition.engine) return true;
     const isAltered = present.text !== text;

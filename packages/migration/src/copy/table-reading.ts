@@ -1,6 +1,6 @@
 /** How the rows of one table are cut, read and written while it is copied in chunks. Sizes follow the rows that were seen. */
 import type { ByteString } from "@skein/mysql";
-import { type CopyRun, type CopyTable, constantsOf, type TableReading } from "./copy-run.ts";
+import { type CopyRun, type CopyTable, constantsOf, type TableOrigin, type TableReading } from "./copy-run.ts";
 import { type Chunk, type ChunkKey, chunkRowsMax, isDense, rowsPerChunk } from "./core/chunk-plan.ts";
 import { type PreparedShape, rowsPerStatement } from "./prepared-writer.ts";
 import { insertHead, insertTail } from "./row-writer.ts";
@@ -9,7 +9,7 @@ import type { TargetTablePlace } from "./structures.ts";
 /** Statistics may know of the rows and not of their bytes, as right after a table was filled: the first chunk shows how large rows are. */
 const firstChunkRows = 1000;
 
-export function planReading(run: CopyRun, table: CopyTable, text: string, key: ChunkKey, place: TargetTablePlace): TableReading {
+export function planReading(run: CopyRun, table: CopyTable, origin: TableOrigin, key: ChunkKey, place: TargetTablePlace): TableReading {
   const mean = table.rowsEstimate > 0 ? table.bytesEstimate / table.rowsEstimate : 100;
   const constants = constantsOf(table.route);
   const fields = table.route.extracted.map(({ value }) => value);
@@ -17,7 +17,7 @@ export function planReading(run: CopyRun, table: CopyTable, text: string, key: C
   return {
     key,
     place,
-    text,
+    origin,
     chunkRows: Math.min(firstChunkRows, chunkRows(run, table, mean, prepared)),
     isMeasured: false,
     isDense: false,

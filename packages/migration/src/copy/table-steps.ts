@@ -43,8 +43,7 @@ export async function beginTable(run: CopyRun, table: CopyTable, link: SourceLin
   if (place === null) return move(table, { kind: "park" });
   const isTargetOurs = place.isNew || table.row.isTargetOurs;
   await saveRow(run, table, { state: "copying", low, high: null, definition: before.definition, isTargetOurs });
-  table.names = { changes: new NameChanges(run, low, moves), source: before };
-  table.reading = planReading(run, table, before.text, key, place);
+  table.reading = planReading(run, table, { source: before, changes: new NameChanges(run, low, moves) }, key, place);
   move(table, { kind: "readInChunks", left: remainingStretches([]) });
 }
 
@@ -56,11 +55,11 @@ async function continueOrClear(run: CopyRun, table: CopyTable, source: SourceDef
     const isSame = JSON.stringify(source.definition) === JSON.stringify(table.row.definition);
     // With a high watermark it needed a snapshot, which is lost.
     if (isSame && key !== null && table.row.low !== null && table.row.high === null) {
-      table.names = { changes: new NameChanges(run, table.row.low, null), source };
+      const changes = new NameChanges(run, table.row.low, null);
       const done = await run.store.chunks(table.schema, table.table, signal);
       const place = await prepareTargetTable(run.target, source, table.route, signal, run);
       table.place = place;
-      table.reading = planReading(run, table, source.text, key, place);
+      table.reading = planReading(run, table, { source, changes }, key, place);
       move(table, { kind: "readInChunks", left: remainingStretches(done) });
       return true;
     }
@@ -125,7 +124,7 @@ export async function beginInSnapshot(
   await run.world.faults.at("copy:snapshot");
   if (isOptional && (await continueOrClear(run, table, source, signal))) return;
   table.readIn = shared.isExact ? shared : null;
-  const { definition, text } = source;
+  const { definition } = source;
   const place = await makePlace(run, table, source, await link.get(), signal);
   if (place === null) return move(table, { kind: "park" });
   const isTargetOurs = place.isNew || table.row.isTargetOurs;
@@ -140,7 +139,7 @@ export async function beginInSnapshot(
     return move(table, { kind: "break" });
   const key = chunkKey(definition, run.flavor);
   if (key === null) return await copyWhole(run, table, place, reader, signal);
-  table.reading = planReading(run, table, text, key, place);
+  table.reading = planReading(run, table, snapshot, key, place);
   move(table, { kind: "readInChunks", left: remainingStretches([]) });
 }
 
@@ -154,7 +153,8 @@ async function holdUnchanged(
 ): Promise<boolean> {
   try {
     await retried(reader, (connection) => connection.query(`SELECT 1 FROM ${sourceTable(schema, table)} LIMIT 0`, signal), signal);
-    return !(await retried(link, (connection) => changes.hasChanged(source, connection, signal), signal));
+    const present = await retried(link, (connection) => readDefinition(connection, schema, table, signal), signal);
+    return !(await retried(link, (connection) => changes.hasChanged(source, present, connection, signal), signal));
   } catch (error) {
     if (error instanceof SourceFailure) return false;
     throw error;
@@ -178,10 +178,11 @@ export async function endTable(run: CopyRun, table: CopyTable, link: SourceLink,
   const isAltered = place !== undefined && (await hasLeftPlace(run.target, table.route, place, signal));
   if (isAltered) await leaveToUser(run, table, signal);
   const needsSnapshot = snapshot?.isOptional === false;
-  const names = snapshot ?? table.names;
+  const origin = table.reading?.origin;
   const isUnchanged = async () =>
-    now?.text === table.reading?.text &&
-    (names === undefined || !(await retried(link, (connection) => names.changes.hasChanged(names.source, connection, signal), signal)));
+    origin !== undefined &&
+    origin.source.text === now?.text &&
+    !(await retried(link, (connection) => origin.changes.hasChanged(origin.source, now, connection, signal), signal));
   if (!isBroken && !isAltered && (needsSnapshot || (await isUnchanged()))) {
     await refuseLostDigits(run, table, await link.get(), signal);
     const position = snapshot?.shared.isExact === true ? snapshot.shared.position : high;

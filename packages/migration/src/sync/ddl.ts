@@ -98,7 +98,7 @@ export class DdlHandler {
 
   async handle(given: QueryEvent, place: EventPlace, signal: AbortSignal): Promise<DdlOutcome> {
     const { shards, definitions, temporary, places, operators } = this.#options;
-    const zoned = await this.#zones.completed(given, signal);
+    const zoned = await this.#zones.withBoundZone(given, signal);
     const written = new LoggedDdl(this.#options, await correctGeneratedCreate(this.#options, zoned, signal));
     const [altered] = written.outline?.what === "alter table" ? concernedNames(written.outline, written.event.schema) : [];
     const event =

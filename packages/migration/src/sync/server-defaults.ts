@@ -36,6 +36,16 @@ export async function readLoggingServer(server: Queries, signal: AbortSignal): P
   return { flavor: server.flavor, sourceVersion: version, lowerCaseTableNames };
 }
 
+/** What a new session of the server begins with: the best guess where the binlog leaves these settings out. */
+export async function readNewSession(
+  server: Pick<Connection, "query">,
+  signal: AbortSignal,
+): Promise<{ timeZone: string | null; explicitDefaultsForTimestamp: boolean }> {
+  const { rows } = await server.query("SELECT @@global.time_zone, @@global.explicit_defaults_for_timestamp", signal);
+  const [timeZone = null, isExplicit] = rows[0] ?? [];
+  return { timeZone, explicitDefaultsForTimestamp: isExplicit === "1" };
+}
+
 /** Gives names that are one table in a server the same spelling. */
 export type NameFolding = (name: string) => string;
 

@@ -4,6 +4,7 @@ import { offsetText, zoneOffset } from "../expression/core/local-time.ts";
 import { knowsZone } from "../live/servers.ts";
 import { textLiteral } from "../target/core/meta-tables.ts";
 import type { Target } from "../target/target.ts";
+import { readNewSession } from "./server-defaults.ts";
 
 export interface TimeZonesOptions {
   readonly source: () => Promise<Connection>;
@@ -49,10 +50,10 @@ export class TimeZones {
   }
 
   /** A prepared statement computes its partitions' bounds early, and is then logged without the zone. Most sessions have the source's. */
-  async completed(event: QueryEvent, signal: AbortSignal): Promise<QueryEvent> {
+  async withBoundZone(event: QueryEvent, signal: AbortSignal): Promise<QueryEvent> {
     if (event.timeZone !== null || !hasZonedBound(event.sql)) return event;
-    const { rows } = await (await this.#options.source()).query("SELECT @@global.time_zone", signal);
-    return { ...event, timeZone: rows[0]?.[0] ?? null };
+    const { timeZone } = await readNewSession(await this.#options.source(), signal);
+    return { ...event, timeZone };
   }
 
   /** False if an offset stands in for a zone, whose offset may change over the years. */

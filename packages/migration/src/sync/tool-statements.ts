@@ -18,7 +18,7 @@ import { type DdlHandlerOptions } from "./ddl-options.ts";
 import { refuseAlterOfFilteredRows, strictForKeptRows } from "./filtered-rows.ts";
 import { parseOwn } from "./logged-ddl.ts";
 import { refuseOwnValues } from "./refused-alters.ts";
-import { readServerDefaults } from "./server-defaults.ts";
+import { readNewSession, readServerDefaults } from "./server-defaults.ts";
 import { refuseSharedAlter, warnOfPresentColumns } from "./shared-tables.ts";
 import { checkToolValues, type ToolValuesOptions } from "./tool-values.ts";
 
@@ -46,8 +46,7 @@ export async function withToolSession(
   signal: AbortSignal,
 ): Promise<QueryEvent> {
   const source = await options.source();
-  const { rows } = await source.query("SELECT @@global.time_zone, @@global.explicit_defaults_for_timestamp", signal);
-  const [timeZone = null, isExplicit] = rows[0] ?? [];
+  const { timeZone, explicitDefaultsForTimestamp } = await readNewSession(source, signal);
   const ids = new Map(options.collationNames.entries().map(([id, name]) => [name, id]));
   const collations = Object.entries((await readServerDefaults(source, signal)).collations).flatMap(([charset, name]) => {
     const collation = ids.get(name);
@@ -57,7 +56,7 @@ export async function withToolSession(
   return {
     ...(await strictForKeptRows(options, { schema: realSchema, name: realTable }, statements, swap, signal)),
     timeZone: swap.timeZone ?? timeZone,
-    explicitDefaultsForTimestamp: swap.explicitDefaultsForTimestamp ?? isExplicit === "1",
+    explicitDefaultsForTimestamp: swap.explicitDefaultsForTimestamp ?? explicitDefaultsForTimestamp,
     defaultCollations: swap.defaultCollations.length > 0 ? swap.defaultCollations : collations,
   };
 }

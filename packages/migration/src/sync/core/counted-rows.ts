@@ -8,6 +8,7 @@ import type { ColumnImage, PlanColumn } from "./plan-column.ts";
 import { LargeValues, valueOf, whereText } from "./row-text.ts";
 import { packetBytesSpare, StatementGroups, type StatementLimits } from "./statement-groups.ts";
 import type { TablePlan } from "./table-plan.ts";
+import { takeWhile } from "./take-while.ts";
 
 /** Distinct rows of one table that fit into one statement. Counts are the copies to remove. */
 export interface RemovalList {
@@ -95,34 +96,35 @@ export function listCondition({ plan, rows }: RemovalList): ByteString {
 
 /** A list of values for each leading column of the index that best tells the rows apart. None if that would read far more rows. */
 function indexLookups({ indexes }: TablePlan, rows: readonly Row[]): ByteString[] {
-  const sample = rows.slice(0, sampleRows);
-  const variety = (columns: readonly PlanColumn[]) =>
-    columns.length === 0 ? 0 : new Set(sample.map((row) => columns.map((column) => valueOf(column, row)).join())).size;
-  const distinct = (column: PlanColumn) => [...new Map(rows.map((row) => [valueOf(column, row), row])).values()];
-  const searched = indexes.map((index) => leading(index, (column) => imageOf(column).sql === column.sqlName));
-  const varietyMax = Math.max(...searched.map(variety));
-  for (const index of searched.toSorted((a, b) => variety(b) - variety(a))) {
+  const searched = indexes
+    .map((index) => takeWhile(index, (column) => imageOf(column).sql === column.sqlName))
+    .map((columns) => ({ columns, variety: varietyOf(columns, rows) }))
+    .sort((a, b) => b.variety - a.variety);
+  for (const { columns } of searched) {
+    const lists = new Map<PlanColumn, Row[]>();
     let ranges = 1;
-    const listed = leading(index, (column) => {
-      ranges *= distinct(column).length;
-      return imageOf(column).isLong !== true && ranges <= rows.length * rangesPerRowMax;
-    });
-    if (variety(listed) * 2 > varietyMax) return listed.map((column) => anyOf([column], distinct(column), []));
+    for (const column of columns) {
+      const distinct = [...new Map(rows.map((row) => [valueOf(column, row), row])).values()];
+      ranges *= distinct.length;
+      if (imageOf(column).isLong === true || ranges > rows.length * rangesPerRowMax) break;
+      lists.set(column, distinct);
+    }
+    if (varietyOf([...lists.keys()], rows) * 2 > (searched[0]?.variety ?? 0))
+      return [...lists].map(([column, distinct]) => anyOf([column], distinct, []));
   }
   return [];
 }
 
-function leading(columns: readonly PlanColumn[], holds: (column: PlanColumn) => boolean): readonly PlanColumn[] {
-  const end = columns.findIndex((column) => !holds(column));
-  return end < 0 ? columns : columns.slice(0, end);
+/** How many rows of a sample these columns tell apart. */
+function varietyOf(columns: readonly PlanColumn[], rows: readonly Row[]): number {
+  if (columns.length === 0) return 0;
+  return new Set(rows.slice(0, sampleRows).map((row) => columns.map((column) => valueOf(column, row)).join())).size;
 }
 
 /** Compares only the column that best tells the rows apart. Several times cheaper than `listCondition`, but may match other rows too. */
 export function roughCondition({ plan, rows }: RemovalList): ByteString {
   const all = rows.map(({ row }) => row);
-  const sample = all.slice(0, sampleRows);
-  const variety = (column: PlanColumn) => new Set(sample.map((row) => valueOf(column, row))).size;
-  const telling = plan.columns.reduce((best, column) => (variety(column) > variety(best) ? column : best));
+  const telling = plan.columns.reduce((best, column) => (varietyOf([column], all) > varietyOf([best], all) ? column : best));
   // `isWholeList` sees no extracted columns, so it would take another shard's equal rows for these.
   const compared = plan.columns.filter((column) => column === telling || column.sourceIndex < 0);
   return anyOf(compared, all, []);

@@ -26,6 +26,7 @@ import { type ForeignKeyRole, takesPartInCascades } from "./foreign-key-roles.ts
 import { foldOf, foldPart } from "./key-folds.ts";
 import { type PlanColumn, planColumn, withExactJson, withRefusal } from "./plan-column.ts";
 import { keyOf } from "./table-key.ts";
+import { takeWhile } from "./take-while.ts";
 
 export interface UniqueKey {
   /** Null if computed by the target from what is not known here, so any change of the row may change it. */
@@ -244,9 +245,9 @@ export function planTable(
     isSequence,
     isUnion,
     indexes: target.indexes.flatMap(({ parts }) => {
-      const written = parts.map(({ column }) => position.get(column?.toLowerCase() ?? "") ?? -1);
-      const end = [...written, -1].indexOf(-1);
-      return end === 0 ? [] : [written.slice(0, end).map((at) => columns[at] as PlanColumn)];
+      const places = parts.map(({ column }) => position.get(column?.toLowerCase() ?? "") ?? -1);
+      const written = takeWhile(places, (at) => at >= 0);
+      return written.length === 0 ? [] : [written.map((at) => columns[at] as PlanColumn)];
     }),
     scansInOrder:
       dialect !== "tidb" &&
