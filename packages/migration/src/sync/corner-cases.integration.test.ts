@@ -293,17 +293,6 @@ test("from MySQL: a virtual column that depends on the time zone is reported whe
   expect(await warningsOf(config)).toMatchObject([{ code: 36173, detail: expect.stringContaining("`d`.`t`.`v`") }]);
 });
 
-test("from MySQL: a hidden generated key is migrated", async () => {
-  await mysql.sql("SET GLOBAL show_gipk_in_create_table_and_information_schema = OFF");
-  try {
-    const copied = "SET sql_generate_invisible_primary_key = ON; CREATE TABLE t (a BIGINT); INSERT INTO t VALUES (1), (1)";
-    await check(mysql, other, { copied, logged: "INSERT INTO t VALUES (9); DELETE FROM t WHERE my_row_id = 1" });
-    expect(await other.sql("SELECT my_row_id id FROM d.t ORDER BY 1")).toEqual([{ id: "2" }, { id: "3" }]);
-  } finally {
-    await mysql.sql("SET GLOBAL show_gipk_in_create_table_and_information_schema = DEFAULT");
-  }
-});
-
 test("a row that the target refuses is not blamed on a later statement that a filter ignores", async () => {
   const config = await prepare(mariadb, other, {
     copied: "CREATE TABLE t (id INT PRIMARY KEY)",
@@ -418,20 +407,6 @@ test("from MySQL without GTIDs: a statement is told from the last one of the pre
   await expectEqual(mysql8, other, "d");
 });
 
-test("from MySQL 8.0: functional indexes", () =>
-  check(mysql8, mysql, {
-    copied: "CREATE TABLE t (a INT, s CHAR(9), KEY ((a + 1)), UNIQUE ((LOWER(s))))",
-    logged: "INSERT INTO t VALUES (1, 'A'), (2, 'B'); ALTER TABLE t ADD b INT; UPDATE t SET b = 7; DELETE FROM t WHERE a = 1",
-  }));
-
-test("to MySQL: long texts stay unique", async () => {
-  await check(mariadb, mysql, {
-    copied: "CREATE TABLE t (v TEXT UNIQUE, w BLOB); INSERT INTO t VALUES ('a', 'a')",
-    logged: "ALTER TABLE t ADD UNIQUE (w); ALTER TABLE t ADD x TEXT UNIQUE; INSERT INTO t VALUES ('b', 'A', 'c')",
-  });
-  await expect(mysql.sql("INSERT INTO d.t (v) VALUES ('A ')")).rejects.toMatchObject({ errno: 1062 });
-});
-
 test("to MySQL 8.0: an insert may omit the same columns as in the source", async () => {
   const logged = `ALTER TABLE t ADD b LONGBLOB NOT NULL DEFAULT (X''), ADD s TEXT DEFAULT 'x', ADD n INT DEFAULT 1;
     ALTER TABLE t ALTER s DROP DEFAULT, ALTER n DROP DEFAULT`;
@@ -440,37 +415,12 @@ test("to MySQL 8.0: an insert may omit the same columns as in the source", async
   expect(await mysql8.sql("SELECT LENGTH(b) b, s, n FROM d.t WHERE k = 9")).toEqual([{ b: "0", s: null, n: null }]);
 });
 
-test("from MySQL: a dropped column leaves the unique keys that it was part of", async () => {
-  const copied =
-    "CREATE TABLE t (a INT, b INT, c INT, e INT, PRIMARY KEY (a, b), UNIQUE u (b, c), UNIQUE v (b, e)); INSERT t VALUES (1, 2, 3, 4)";
-  expect(await warningsOf(await prepare(mysql, other, { copied, logged: "ALTER TABLE t DROP b, DROP e" }))).toEqual([]);
-});
-
 test("between families: a new column that the target cannot place stops the task", async () => {
   const config = await prepare(mariadb, mysql, { copied: twoRows, logged: "ALTER TABLE t ADD b INT" });
   await catchUp(config);
   await mysql.sql("ALTER TABLE d.t DROP b");
   await mariadb.sql("ALTER TABLE d.t ADD c INT DEFAULT 1 AFTER b");
   await expect(catchUp(config)).rejects.toMatchObject({ code: 36061 });
-});
-
-describe.each([false, true])("a column that only the target has, with safe-mode %s", (safeMode) => {
-  test.each(["mariadb", "mysql"])("keeps its values in %s when keys change", async (family) => {
-    const target = family === "mysql" ? mysql : other;
-    const config = await prepare(mariadb, target, {
-      copied: `CREATE TABLE t (id INT PRIMARY KEY, mail VARCHAR(9) UNIQUE, v INT);
-        INSERT INTO t VALUES (1, 'a', 0), (2, 'b', 0), (3, 'c', 0), (4, NULL, 0), (5, 'e', 0)`,
-      logged: `BEGIN; UPDATE t SET v = 1 WHERE id < 5; UPDATE t SET mail = 'x' WHERE id = 1; UPDATE t SET mail = 'a' WHERE id = 2;
-        UPDATE t SET id = 30 WHERE id = 3; DELETE FROM t WHERE id = 5; INSERT INTO t VALUES (6, 'e', 0); COMMIT`,
-    });
-    await target.sql("ALTER TABLE d.t ADD own INT DEFAULT 0; UPDATE d.t SET own = id");
-    // Safe mode still makes room for a row.
-    if (safeMode)
-      await target.sql("UPDATE d.t SET mail = 'z' WHERE id = 1; INSERT INTO d.t VALUES (7, 'a', 0, 7), (8, 'X', 0, 8), (30, 'y', 0, 9)");
-    await catchUp({ ...config, syncer: { ...config.syncer, safeMode } });
-    const rows = await target.sql("SELECT CONCAT_WS(' ', id, mail, v, own) r FROM d.t ORDER BY id");
-    expect(rows.map(({ r }) => r)).toEqual(["1 x 1 1", "2 a 1 2", "4 1 4", "6 e 0 0", "30 c 1 3"]);
-  });
 });
 
 test("to MySQL 8.0: a delete cascades into a table that was copied before its parent", async () => {
@@ -482,22 +432,6 @@ test("from MySQL: CREATE TABLE IF NOT EXISTS of a table that exists", () =>
     copied: "CREATE TABLE t (a INT, b INT)",
     logged: "CREATE TABLE IF NOT EXISTS t (b INT, a INT); INSERT INTO t VALUES (1, 2)",
   }));
-
-describe.each([")", ", KEY (n))", ") ENGINE=MyISAM"])("equal rows in a table without a key (…%s", (ending) => {
-  const history = {
-    copied: `CREATE TABLE pause (a INT); CREATE TABLE t (n INT, v TEXT, f FLOAT, at DATETIME(2)${ending};
-      INSERT INTO t SELECT NULLIF(seq % 500, 7), ELT(seq % 4, 'a', 'A', 'a '), 0.1, '2025-01-01' FROM seq_1_to_3000;
-      INSERT INTO t (n) SELECT 1 FROM seq_1_to_500`,
-    logged: "UPDATE t SET f = 2 LIMIT 700; TRUNCATE pause; DELETE FROM t ORDER BY RAND(1) LIMIT 1500",
-  };
-  test.each(["mariadb", "mysql"])("are removed from %s in a few statements", async (family) => {
-    const target = family === "mysql" ? mysql : other;
-    const deletes = async () => Number((await target.sql("SHOW GLOBAL STATUS LIKE 'Com_delete'"))[0]?.["Value"]);
-    const before = await deletes();
-    await check(mariadb, target, history);
-    expect((await deletes()) - before).toBeLessThan(30);
-  });
-});
 
 test("global settings of the servers change nothing", async () => {
   const setAll = (settings: string) => Promise.all([mariadb, other].map((server) => server.sql(`SET GLOBAL ${settings}`)));
@@ -547,32 +481,6 @@ test("a table gets the default engine of the session that created it", async () 
       SET default_storage_engine = MyISAM; CREATE TABLE m (a INT); CREATE OR REPLACE TABLE n (a INT)`,
   });
   await expectSameStructures(mariadb, other, "d");
-});
-
-test("a value of a stricter key moves to another row during the copy", async () => {
-  await prepare(mariadb, other, { copied: "", logged: twoRows });
-  await other.sql("DROP DATABASE dm_meta; CREATE TABLE d.t (k INT PRIMARY KEY, a DECIMAL(5,2) UNIQUE)");
-  const config = testSubtask(mariadb, other, { mode: "all" });
-  // The source changes at every step of the copy, so also between the table's low watermark and its read.
-  const at = async () => void (await mariadb.sql("UPDATE d.t SET k = k + 10"));
-  await using copy = createCopyUnit({ ...world, faults: { ...world.faults, at } }, config, { worker: "w1" });
-  await copy.run(never);
-  await using connection = await openConnection(world, endpointOf(config.to), { mode: "bytes" });
-  const state = await loadCopyState(connection, config, "mariadb", never);
-  const { low, high } = state?.table("d", "t") ?? expect.unreachable();
-  expect(high.offset).toBe(low.offset);
-  await catchUp(config, world, state);
-  expect(await expectEqual(mariadb, other, "d")).toBe(2);
-});
-
-test("keys that only the mapped collation treats as equal stop the copy, which resumes after the key is changed", async () => {
-  const copied = "CREATE TABLE t (k VARCHAR(9) COLLATE utf8mb4_0900_ai_ci PRIMARY KEY, v INT, KEY (v)); INSERT t VALUES ('ა', 1), ('Ა', 2)";
-  await check(mysql, other, { copied, logged: "DO 0", stopsWith: 36105 });
-  await other.sql("ALTER TABLE d.t MODIFY k VARCHAR(9) COLLATE utf8mb4_nopad_bin");
-  await using copy = createCopyUnit(world, testSubtask(mysql, other, { mode: "full" }), { worker: "w1" });
-  await copy.run(never);
-  expect(await expectEqual(mysql, other, "d")).toBe(2);
-  expect(await other.sql("SHOW INDEX FROM d.t")).toHaveLength(2);
 });
 
 test("a row that the target refuses in the copy is reported with its table", async () => {

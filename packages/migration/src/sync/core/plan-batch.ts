@@ -308,8 +308,10 @@ function laneStatements({ items, serial, counted, passing }: LaneWork, limits: B
     } else if (safe && isUpserted(after.plan)) {
       removals.add("evict", after.plan, after.row);
       puts.add("update", after.plan, after.row, after.plan.columns);
-    } else if (safe) puts.add("replace", after.plan, after.row);
-    else if (before === null) puts.add("insert", after.plan, after.row);
+    } else if (safe) {
+      removals.add("clear", after.plan, after.row);
+      puts.add("replace", after.plan, after.row);
+    } else if (before === null) puts.add("insert", after.plan, after.row);
     else if (before.plan !== after.plan || movesUniqueValue(entry)) {
       removals.add("delete", before.plan, before.row);
       sought.add(before.plan, 1);

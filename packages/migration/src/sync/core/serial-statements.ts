@@ -1,7 +1,7 @@
 /** Changes applied in source order. Consecutive inserts into one table share statements. */
 import type { ByteString, PartialRow, Row } from "@skein/mysql";
 import type { SerialChange } from "./net-changes.ts";
-import { differsIn, isUpserted, rivals } from "./own-columns.ts";
+import { differsIn, isUpserted, obstacles, rivals } from "./own-columns.ts";
 import { hasAll, hasKey, patched } from "./partial-rows.ts";
 import { documentChecks, insertStatement, patchStatement, readSettings, singleRowChecks } from "./partial-statements.ts";
 import { LargeValues, oneRowText, valueOf, valuesText, whereText } from "./row-text.ts";
@@ -26,11 +26,12 @@ export function serialStatements(changes: readonly SerialChange[], limits: State
     } else if (plan.keepsRowStart || (safe && plan.key !== null && !plan.cascades)) {
       writer.remove(plan, before);
       writer.put(plan, after, safe);
-    } else {
+    } else if (safe && plan.key !== null) {
+      // The rows may already be in a later state, but the following changes need this image.
+      if (!plan.hasStricterKey && hasKey(plan, before)) writer.makeRoom(plan, rivals(plan, after, before));
       writer.update(plan, before, after);
-      // The row may already be in a later state, but the following changes need this image.
-      if (safe && plan.key !== null) writer.put(plan, after, true);
-    }
+      writer.put(plan, after, true);
+    } else writer.update(plan, before, after);
   }
   return writer.end();
 }
@@ -81,6 +82,7 @@ class SerialWriter {
       if (plan.isSequence) this.run([readSettings(plan)]);
       return this.#change(plan, (large) => insertStatement(plan, verb, row, large), false);
     }
+    if (isReplace) this.makeRoom(plan, obstacles(plan, row));
     const text = valuesText(plan, row);
     const isAlone = !multipleRows || (isReplace && plan.overwritesSingly);
     const isFull = isAlone || this.#rows >= statementRowsMax || this.#text.length + text.length > statementBytesMax;
@@ -98,8 +100,7 @@ class SerialWriter {
 
   /** Like a removal and a REPLACE, but the row keeps the columns that only the target has. */
   upsert(plan: TablePlan, before: Row | null, after: Row): void {
-    const others = rivals(plan, after, before ?? after);
-    if (others !== null) this.#change(plan, () => `DELETE FROM ${plan.target} WHERE ${others}`, false);
+    this.makeRoom(plan, rivals(plan, after, before ?? after));
     if (before !== null && (plan.cascades || differsIn(plan, plan.key ?? [], before, after))) this.update(plan, before, after);
     const assignments = upsertTail(plan.columns);
     this.#change(
@@ -107,6 +108,11 @@ class SerialWriter {
       (large) => `INSERT INTO ${plan.target} ${plan.columnList} VALUES ${valuesText(plan, after, large)}${assignments}`,
       false,
     );
+  }
+
+  /** Deletes as REPLACE does, without cascading. */
+  makeRoom(plan: TablePlan, condition: ByteString | null): void {
+    if (condition !== null) this.#change(plan, () => `DELETE FROM ${plan.target} WHERE ${condition}`, false);
   }
 
   remove(plan: TablePlan, row: Row): void {

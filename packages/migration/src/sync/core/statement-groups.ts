@@ -1,6 +1,6 @@
 /** Rows of one kind and table share statements. */
 import type { ByteString, Row } from "@skein/mysql";
-import { rivals } from "./own-columns.ts";
+import { obstacles, rivals } from "./own-columns.ts";
 import type { PlanColumn } from "./plan-column.ts";
 import { isValueList, keyText, LargeValues, valuesText } from "./row-text.ts";
 import { sessionFor, type TablePlan } from "./table-plan.ts";
@@ -22,10 +22,16 @@ export const packetBytesSpare = 1024;
 /** Planning conditions that are joined by OR takes quadratic time if several indexes fit them. */
 const conditionsMax = 50;
 
-/** `evict` deletes the other rows that hold one of the row's unique values. */
-export type StatementKind = "insert" | "replace" | "update" | "delete" | "evict";
+/** `evict` deletes the row's `rivals`, and `clear` its `obstacles`. */
+export type StatementKind = "insert" | "replace" | "update" | "delete" | "evict" | "clear";
 
-const removes = (kind: StatementKind): boolean => kind === "delete" || kind === "evict";
+const removes = (kind: StatementKind): boolean => kind === "delete" || kind === "evict" || kind === "clear";
+
+function textOf(kind: StatementKind, plan: TablePlan, row: Row): ByteString | null {
+  if (!removes(kind)) return valuesText(plan, row);
+  if (kind === "delete") return keyText(plan, row);
+  return kind === "evict" ? rivals(plan, row, row) : obstacles(plan, row);
+}
 
 interface Group {
   readonly kind: StatementKind;
@@ -48,11 +54,11 @@ export class StatementGroups {
   /** `assigned`: the columns that an update sets, the same for all rows of a table. */
   add(kind: StatementKind, plan: TablePlan, row: Row, assigned?: readonly PlanColumn[]): void {
     const limits = this.#limits;
-    const text = kind === "delete" ? keyText(plan, row) : kind === "evict" ? rivals(plan, row, row) : valuesText(plan, row);
+    const text = textOf(kind, plan, row);
     if (text === null) return;
     const group = this.#group(kind, plan, assigned);
     const isAlone = !limits.multipleRows || (plan.overwritesSingly && (kind === "replace" || kind === "update"));
-    const isCondition = kind === "evict" || (kind === "delete" && !isValueList(plan));
+    const isCondition = removes(kind) && !(kind === "delete" && isValueList(plan));
     const rowsMax = isCondition && plan.indexes.length > 1 ? Math.min(conditionsMax, limits.statementRowsMax) : limits.statementRowsMax;
     if (group.rows > 0 && (isAlone || group.rows >= rowsMax || group.text.length + text.length > limits.statementBytesMax)) {
       this.#close(group);
@@ -121,6 +127,7 @@ function frame(kind: StatementKind, plan: TablePlan, assigned: readonly PlanColu
     case "update":
       return { head: `INSERT INTO ${plan.target} ${plan.columnList} VALUES `, tail: upsertTail(assigned) };
     case "evict":
+    case "clear":
       return { head: `DELETE FROM ${plan.target} WHERE `, tail: "" };
     case "delete": {
       const [first = 0] = plan.key ?? [];

@@ -104,6 +104,11 @@ export interface TablePlan {
   readonly hasFullText: boolean;
   /** If a statement meets a duplicate key, MySQL 9 leaves its earlier rows out of a full-text index. */
   readonly overwritesSingly: boolean;
+  /**
+   * Which of `keys` are MariaDB's long unique keys, whose values only a scan finds. In READ COMMITTED, a REPLACE fails if it meets a
+   * duplicate in such a key and in an ordinary one.
+   */
+  readonly longKeys: readonly number[];
   /** The target takes rows of this table by INSERT only: neither REPLACE nor ON DUPLICATE KEY UPDATE works on it. */
   readonly plainInserts: boolean;
   /**
@@ -263,6 +268,7 @@ export function planTable(
     refusesSavepoints: target.engine?.toLowerCase() === "aria",
     hasFullText: hasWords,
     overwritesSingly: dialect === "mysql" && hasWords,
+    longKeys: uniques.flatMap(({ index }, at) => (dialect === "mariadb" && index.kind === "unique" && index.using === "hash" ? at : [])),
     plainInserts: hasPeriodKey || keepsRowStart || isSequence,
     hasStricterKey: hasStricterKey(source, target, dialect),
     isStrict: !takesSameValues(source, { ...target, columns: judged }, extracted),
