@@ -24,9 +24,13 @@ export function subtasksOf(
 }
 
 /** All of the cluster's, for the prechecks. */
-export function clusterSubtasks(state: SchedulerState, decrypt: (text: string) => string): Record<"started" | "stopped", SubtaskConfig[]> {
+export function clusterSubtasks(
+  state: SchedulerState,
+  decrypt: (text: string) => string,
+  exceptTask?: string,
+): Record<"started" | "stopped", SubtaskConfig[]> {
   const all = [...state.subtasks].flatMap(([source, tasks]) =>
-    [...tasks.keys()].flatMap((task) => subtasksOf(state, task, [source], decrypt)),
+    [...tasks.keys()].flatMap((task) => (task === exceptTask ? [] : subtasksOf(state, task, [source], decrypt))),
   );
   const { started = [], stopped = [] } = Object.groupBy(all, ({ sourceId, name }) =>
     state.stages.get(sourceId)?.get(name) === "Stopped" ? "stopped" : "started",

@@ -128,8 +128,8 @@ async function startTask(request: ApiRequest, context: ApiContext): Promise<obje
   const [silent] = present.filter(({ source }) => !source.result);
   if (silent !== undefined) throw dmErrors.taskCannotStart([name, `no worker answers for source ${silent.source.sourceStatus?.source}`]);
   try {
-    await ask(context, "OperateTask", { op: "Delete", name }, request.signal);
-    const answer = await ask(context, "StartTask", { task: yaml, sources, removeMeta, startTime, safeModeDuration }, request.signal);
+    const options = { sources, removeMeta, startTime, safeModeDuration };
+    const answer = await ask(context, "StartTask", { task: yaml, replaces: true, ...options }, request.signal);
     const found = textField(answer, "checkResult");
     return startAnswer(request, found.startsWith(checkHead) ? found : "");
   } finally {

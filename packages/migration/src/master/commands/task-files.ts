@@ -36,7 +36,15 @@ export function taskFileCommands(
     const sources = new Set([...ready.map(({ sourceId }) => sourceId), ...sourcesOfTask(leader.state, first.name)]);
     await expectSources(context.world, first, [...sources], signal);
   };
-  const subtasksIn = (leader: Leader) => clusterSubtasks(leader.state, (password) => cipher.decrypt(password));
+  const subtasksIn = (leader: Leader, except?: string) => clusterSubtasks(leader.state, (password) => cipher.decrypt(password), except);
+  /** For the OpenAPI, which starts a stored task anew. Only after the prechecks: they may fail, or outlive this leader. */
+  const removeTask = async (leader: Leader, task: string, signal: AbortSignal) => {
+    const sources = sourcesOfTask(leader.state, task);
+    await leader.apply({ kind: "removeSubtasks", task, sources });
+    const answers = await Promise.all(sources.map((source) => waitForStage(leader, task, source, "Delete", signal)));
+    const failed = answers.find(({ result }) => !result);
+    if (failed !== undefined) throw dmErrors.taskCannotStart([task, failed.msg]);
+  };
   const latches = new Set<string>();
 
   return {
@@ -59,11 +67,14 @@ export function taskFileCommands(
           const isRestored = request["isRestored"] === true;
           const removesMeta = request["removeMeta"] === true || task.shape["remove-meta"];
           if (request["isImport"] === true && !removesMeta) await refuseCutOver(context.world, clear, signal);
+          const replaces = request["replaces"] === true;
+          const others = subtasksIn(leader, replaces ? task.name : undefined);
           const check = isRestored
             ? { passed: true, text: "" }
-            : await parts.checkTask(clear, { errorCount: 10, warnCount: 10, startTime, removesMeta, ...subtasksIn(leader), signal });
+            : await parts.checkTask(clear, { errorCount: 10, warnCount: 10, startTime, removesMeta, ...others, signal });
           if (!check.passed) return { result: false, msg: "", sources: [], checkResult: check.text };
           for (const each of withUntil(clear, text(request, "until"))) await checkUntil(context.world, each, signal);
+          if (replaces) await removeTask(leader, task.name, signal);
           const isNew = sourcesOfTask(leader.state, task.name).length === 0;
           if (removesMeta) {
             if (!isNew) {
