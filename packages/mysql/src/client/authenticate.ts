@@ -76,6 +76,8 @@ export async function authenticate(world: World, endpoint: MysqlEndpoint, signal
     flags,
     authPlugins: authPlugins(world, endpoint, endpoint.password.reveal()),
     connectTimeout: 0,
+    // mysql2 prepares none, but would allocate a cache for 16,000 with every connection.
+    maxPreparedStatements: 1,
     connectAttributes: { program_name: "skein" },
     ...(endpoint.tls === undefined ? {} : { ssl: sslOptions(endpoint.tls) }),
   };
