@@ -45,6 +45,8 @@ export interface ApplierOptions {
   readonly onApplied?: () => void;
   /** Called with the plans for a table in which an update or delete found no row. */
   readonly onMiss?: (plans: readonly TablePlan[]) => void;
+  /** A delete may have taken the rows of another writer of this table. */
+  readonly onRace?: (plan: TablePlan) => void;
   /** Makes durable what no checkpoint may pass without. */
   readonly beforeCheckpoint?: () => Promise<void>;
   /** Statements to include in the next checkpoint, which save table definitions. */
@@ -329,8 +331,10 @@ export class Applier {
   }
 
   async #run(lane: Lane, checkpoint: readonly string[], options: TransactionOptions): Promise<void> {
-    const { target, onMiss } = this.#options;
-    for (const plans of await runLane(target, lane, checkpoint, options)) onMiss?.(plans);
+    const { target, onMiss, onRace } = this.#options;
+    const { misses, raced } = await runLane(target, lane, checkpoint, options);
+    for (const plans of misses) onMiss?.(plans);
+    for (const plan of raced) onRace?.(plan);
   }
 
   /** The checkpoint lags behind this batch, so its tables record their own progress. */

@@ -1,6 +1,8 @@
 /**
  * Removes many rows from a table without a key in a few scans. SQL cannot say "two copies of this row and one of that" in one
  * statement, so the target is asked first what a DELETE would hit. Only InnoDB tables may rely on a rollback instead.
+ *
+ * The answer locks its rows, but another source of a merged table can add equal ones before the DELETE. So each DELETE is checked.
  */
 
 import { type ByteString, type ResultSet, withoutJsonMarks } from "@skein/mysql";
@@ -14,12 +16,14 @@ import {
   type RemovalList,
   RowFinder,
   roughCondition,
+  rowChecksum,
   selectList,
 } from "./core/counted-rows.ts";
 import type { CountedRow } from "./core/net-changes.ts";
 import { isMarked } from "./core/plan-column.ts";
 import type { FoundRows } from "./core/sought-rows.ts";
 import { StatementGroups } from "./core/statement-groups.ts";
+import type { TablePlan } from "./core/table-plan.ts";
 
 /** An open transaction of the target. */
 export interface RowSession {
@@ -28,6 +32,10 @@ export interface RowSession {
   readonly found: FoundRows;
   query(sql: ByteString): Promise<ResultSet>;
   execute(statements: readonly ByteString[]): Promise<void>;
+  /** Returns how many rows the statement deleted. */
+  delete(sql: ByteString): Promise<number>;
+  /** A DELETE has hit other rows than were seen before it. Throws if the transaction can be tried again. */
+  reportRace(plan: TablePlan): void;
 }
 
 /** A list costs two scans of the table, a single row half of one on average. */
@@ -77,16 +85,16 @@ async function removeCopies(session: RowSession, list: RemovalList): Promise<voi
   if (!hasIndex && (await removeFirstMatches(session, list, condition))) return;
 
   const { rows: groups } = await session.query(countQuery(plan, condition));
-  if (groups.every((group) => group.at(-1) === "1")) {
-    return await session.execute([`DELETE FROM ${plan.target} WHERE ${condition} LIMIT ${groups.length}`]);
-  }
+  if (groups.every((group) => group.at(-1) === "1")) return await removeAll(session, plan, condition, groups.length);
   const finder = new RowFinder(list);
   const surplus = new Map<CountedRow, number>();
+  const copiesSeen = new Map<CountedRow, number>();
   let surplusCount = 0;
   for (const group of groups) {
     const row = finder.find(group);
     if (row === null || surplus.has(row)) return await session.execute(deleteEach(list));
     const copies = Math.max(0, Number(group.at(-1)) - row.count);
+    copiesSeen.set(row, Number(group.at(-1)));
     surplus.set(row, copies);
     surplusCount += copies;
   }
@@ -97,9 +105,15 @@ async function removeCopies(session: RowSession, list: RemovalList): Promise<voi
   const { listed = [], single = [] } = Object.groupBy(surplus.keys(), (row) =>
     (surplus.get(row) ?? 0) * rewriteCostRows <= tableRowsMin ? "listed" : "single",
   );
-  if (listed.length > 0) await session.execute([`DELETE FROM ${plan.target} WHERE ${listCondition({ ...list, rows: listed })}`]);
+  const listedCopies = listed.reduce((sum, row) => sum + (copiesSeen.get(row) ?? 0), 0);
+  await removeAll(session, plan, listCondition({ ...list, rows: listed }), listedCopies);
   await session.execute(deleteEach({ ...list, rows: single }));
   await restore(session, { ...list, rows: listed.map((counted) => ({ row: counted.row, count: surplus.get(counted) ?? 0 })) });
+}
+
+async function removeAll(session: RowSession, plan: TablePlan, condition: ByteString, copiesSeen: number): Promise<void> {
+  if (copiesSeen === 0) return;
+  if ((await session.delete(`DELETE FROM ${plan.target} WHERE ${condition}`)) !== copiesSeen) session.reportRace(plan);
 }
 
 /**
@@ -110,10 +124,15 @@ async function removeFirstMatches(session: RowSession, list: RemovalList, condit
   const { plan } = list;
   if (!plan.scansInOrder) return false;
   // IF hides the condition from the optimizer, so both statements scan the table itself and meet its rows in the same order.
-  const firstMatches = `WHERE IF(${condition},1,0) LIMIT ${copiesIn(list)}`;
-  const { rows } = await session.query(`SELECT ${selectList(plan)} FROM ${plan.target} USE INDEX () ${firstMatches} FOR UPDATE`);
+  // Each adds up its matches' checksums, from 1 so that the sum counts as true.
+  const firstMatches = (sum: string) => `WHERE IF(${condition},${sum}:=${sum}+${rowChecksum(plan)},0) LIMIT ${copiesIn(list)}`;
+  await session.execute(["SET @skein_seen = 1, @skein_deleted = 1"]);
+  const { rows } = await session.query(
+    `SELECT ${selectList(plan)} FROM ${plan.target} USE INDEX () ${firstMatches("@skein_seen")} FOR UPDATE`,
+  );
   if (!isWholeList(list, rows)) return false;
-  await session.execute([`DELETE FROM ${plan.target} ${firstMatches}`]);
+  await session.execute([`DELETE FROM ${plan.target} ${firstMatches("@skein_deleted")}`]);
+  if ((await session.query("SELECT @skein_seen = @skein_deleted")).rows[0]?.[0] !== "1") session.reportRace(plan);
   return true;
 }
 

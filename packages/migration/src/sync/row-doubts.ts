@@ -57,6 +57,10 @@ export class RowDoubts {
     this.#untilCompared(plan, "an update or delete did not find its row there");
   }
 
+  raced(plan: TablePlan): void {
+    this.#untilCompared(plan, "a delete met equal rows that another source or task was writing, and could not be rolled back");
+  }
+
   /** The table's copy may already hold this change. */
   replayed(plan: TablePlan, action: RowsEvent["action"]): void {
     this.#mayBeRepeated(plan, action, "it was changed during a copy that was not a snapshot");

@@ -3,52 +3,71 @@
 import { type ByteString, type Connection, MysqlServerError, type ResultSet } from "@skein/mysql";
 import type { Target, TransactionOptions } from "../target/target.ts";
 import { StatementFailure } from "../target/target-errors.ts";
+import { deleteEach } from "./core/counted-rows.ts";
 import type { Lane } from "./core/plan-batch.ts";
 import { FoundRows } from "./core/sought-rows.ts";
 import type { TablePlan } from "./core/table-plan.ts";
 import { type RowSession, removeRows } from "./remove-rows.ts";
 
-/** Returns the lane's misses. */
+export interface LaneOutcome {
+  readonly misses: readonly TablePlan[][];
+  /** Tables in which a DELETE has hit another writer's rows, and could not be undone. */
+  readonly raced: readonly TablePlan[];
+}
+
 export async function runLane(
   target: Target,
   lane: Lane,
   checkpoint: readonly ByteString[],
   given: TransactionOptions,
-): Promise<TablePlan[][]> {
+): Promise<LaneOutcome> {
   const options = { ...given, outlastsRollback: !lane.isTransactional };
-  let misses: TablePlan[][] = [];
+  let outcome: LaneOutcome = { misses: [], raced: [] };
   if (lane.removals.length === 0) {
     const onResults: TransactionOptions["onResults"] = (results) => {
       const found = new FoundRows();
       found.addResults(lane.statements, results);
-      misses = lane.misses(found);
+      outcome = { misses: lane.misses(found), raced: [] };
     };
     await target.transaction([...lane.statements, ...checkpoint], { ...options, onResults });
-    return misses;
+    return outcome;
   }
-  await target.transactionWith(async (connection) => {
-    const session = new OverlappingSession(connection, options.signal, () => lane.parts.map(({ statements }) => statements));
-    for (const part of lane.parts) {
-      for (const list of part.removals) await removeRows(session, list);
-      await session.execute(part === lane.parts.at(-1) ? [...part.statements, ...checkpoint] : part.statements);
+  for (let tries = 1; ; tries++) {
+    const apply = async (connection: Connection) => {
+      const session = new OverlappingSession(connection, options.signal, lane);
+      for (const part of lane.parts) {
+        for (const list of part.removals) await (tries <= listTriesMax ? removeRows(session, list) : session.execute(deleteEach(list)));
+        await session.execute(part === lane.parts.at(-1) ? [...part.statements, ...checkpoint] : part.statements);
+      }
+      await session.running;
+      outcome = { misses: lane.misses(session.found), raced: session.raced };
+    };
+    try {
+      await target.transactionWith(apply, options);
+      return outcome;
+    } catch (error) {
+      if (!(error instanceof RowsArrived)) throw error;
     }
-    await session.running;
-    misses = lane.misses(session.found);
-  }, options);
-  return misses;
+  }
 }
 
-/** Builds statements while the target works: `execute` returns once its own are sent, and `query` calls `buildAhead` as it waits. */
+/** Then rows are deleted one by one, which is slow, but safe from other writers. */
+const listTriesMax = 5;
+
+class RowsArrived extends Error {}
+
+/** Builds statements while the target works: `execute` returns once its own are sent, and the others build the lane's as they wait. */
 class OverlappingSession implements RowSession {
   readonly #connection: Connection;
   readonly #signal: AbortSignal | undefined;
-  readonly #buildAhead: () => unknown;
+  readonly #lane: Lane;
   readonly hasDeleteReturning: boolean;
   readonly found = new FoundRows();
+  readonly raced: TablePlan[] = [];
   running: Promise<unknown> = Promise.resolve();
 
-  constructor(connection: Connection, signal: AbortSignal | undefined, buildAhead: () => unknown) {
-    this.#buildAhead = buildAhead;
+  constructor(connection: Connection, signal: AbortSignal | undefined, lane: Lane) {
+    this.#lane = lane;
     this.hasDeleteReturning = connection.flavor === "mariadb";
     this.#connection = connection;
     this.#signal = signal;
@@ -56,8 +75,23 @@ class OverlappingSession implements RowSession {
 
   async query(sql: ByteString): Promise<ResultSet> {
     await this.running;
-    const answer = this.#connection.query(sql, this.#signal).catch(failIn([sql]));
-    const [result] = await Promise.all([answer, Promise.resolve().then(this.#buildAhead)]);
+    return await this.#whileBuilding(this.#connection.query(sql, this.#signal).catch(failIn([sql])));
+  }
+
+  async delete(sql: ByteString): Promise<number> {
+    await this.running;
+    const result = await this.#whileBuilding(this.#connection.execute(sql, this.#signal).catch(failIn([sql])));
+    this.found.addResults([sql], [result]);
+    return result.affectedRows;
+  }
+
+  reportRace(plan: TablePlan): void {
+    if (this.#lane.isTransactional) throw new RowsArrived();
+    this.raced.push(plan);
+  }
+
+  async #whileBuilding<T>(answer: Promise<T>): Promise<T> {
+    const [result] = await Promise.all([answer, Promise.resolve().then(() => this.#lane.parts.map(({ statements }) => statements))]);
     return result;
   }
 

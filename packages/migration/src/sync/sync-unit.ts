@@ -411,6 +411,7 @@ class Syncer implements SyncUnit {
           warnings.raise(`told ${at}`, () => dmErrors.missedInstruction([at]));
       },
       onMiss: (plans) => doubts.missed(plans),
+      onRace: (plan) => doubts.raced(plan),
       beforeCheckpoint: () => warnings.saveNew(target, signal),
       extraStatements: () => tables.takeUnsaved().map((table) => structures.keepStatement(table, applier.applied)),
       placeStatement: ({ schema, table }, place) => structures.placeStatement(schema, table, place, tracker.table(schema, table)),

@@ -1,13 +1,13 @@
 /** Tables with long, computed or stricter keys, or without any. */
 import { openConnection } from "@skein/mysql";
-import { type DatabaseServer } from "@skein/servers";
+import { type DatabaseServer, openSql } from "@skein/servers";
 import { afterAll, beforeAll, describe, expect, test } from "vitest";
 import { loadCopyState } from "../copy/copy-store.ts";
 import { createCopyUnit } from "../copy/copy-unit.ts";
 import { endpointOf } from "../endpoint.ts";
 import { testSubtask } from "../testing/subtask.ts";
 import { twoRows } from "./testing/corner-histories.ts";
-import { catchUp, check, prepare, warningsOf } from "./testing/history.ts";
+import { catchUp, check, doubtsOf, prepare, warningsOf } from "./testing/history.ts";
 import { startLeanServers } from "./testing/lean-servers.ts";
 import { expectEqual, never, world } from "./testing/running-unit.ts";
 
@@ -20,6 +20,7 @@ beforeAll(async () => {
   ({ mariadb, other, mysql, mysql8 } = await startLeanServers(servers, "mariadb", "other", "mysql", "mysql8"));
 });
 afterAll(() => servers.disposeAsync());
+const targetNamed = (name: string) => ({ mariadb: other, mysql, mysql8 })[name] ?? expect.unreachable();
 
 test("from MySQL: a hidden generated key is migrated", async () => {
   await mysql.sql("SET GLOBAL show_gipk_in_create_table_and_information_schema = OFF");
@@ -54,7 +55,7 @@ test("from MySQL: a dropped column leaves the unique keys that it was part of", 
 
 describe.each([false, true])("a column that only the target has, with safe-mode %s", (safeMode) => {
   test.each(["mariadb", "mysql"])("keeps its values in %s when keys change", async (family) => {
-    const target = family === "mysql" ? mysql : other;
+    const target = targetNamed(family);
     const config = await prepare(mariadb, target, {
       copied: `CREATE TABLE t (id INT PRIMARY KEY, mail VARCHAR(9) UNIQUE, v INT);
         INSERT INTO t VALUES (1, 'a', 0), (2, 'b', 0), (3, 'c', 0), (4, NULL, 0), (5, 'e', 0)`,
@@ -78,8 +79,8 @@ describe.each([")", ", KEY (n))", ") ENGINE=MyISAM"])("equal rows in a table wit
       INSERT INTO t (n) SELECT 1 FROM seq_1_to_500`,
     logged: "UPDATE t SET f = 2 LIMIT 700; TRUNCATE pause; DELETE FROM t ORDER BY RAND(1) LIMIT 1500",
   };
-  test.each(["mariadb", "mysql"])("are removed from %s in a few statements", async (family) => {
-    const target = family === "mysql" ? mysql : other;
+  test.each(["mariadb", "mysql", "mysql8"])("are removed from %s in a few statements", async (name) => {
+    const target = targetNamed(name);
     const deletes = async () => Number((await target.sql("SHOW GLOBAL STATUS LIKE 'Com_delete'"))[0]?.["Value"]);
     const before = await deletes();
     await check(mariadb, target, history);
@@ -131,5 +132,44 @@ describe.each([
     await other.sql("DROP DATABASE dm_meta");
     await catchUp(safe);
     expect(await expectEqual(mariadb, other, "d")).toBe(children === "" ? 9 : 10);
+  });
+});
+
+describe.each(["mariadb", "mysql", "mysql8"])("another writer adds an equal row to a table without a key, in %s,", (name) => {
+  /** A trigger holds the task's DELETE at its first row while `write` commits. */
+  async function deleteBeside(copied: string, write: string, last = 5) {
+    const target = targetNamed(name);
+    const config = await prepare(mariadb, target, { copied, logged: `DELETE FROM t WHERE n <= ${last} ORDER BY n LIMIT ${last}` });
+    await target.sql("CREATE TRIGGER d.hold BEFORE DELETE ON d.t FOR EACH ROW SET @held = GET_LOCK('hold', 60) + RELEASE_LOCK('hold')");
+    await using writer = await openSql(target);
+    // With snapshot isolation, an UPDATE waits even for the locked rows that it does not match.
+    await writer.query("SET @held = GET_LOCK('hold', 0) /*M!101108 , innodb_snapshot_isolation = 0 */");
+    const warnings = doubtsOf(config);
+    await expect
+      .poll(() => target.sql("SELECT 1 FROM information_schema.PROCESSLIST WHERE STATE = 'User lock'"), { timeout: 30_000 })
+      .toHaveLength(1);
+    await writer.query(`SET TRANSACTION ISOLATION LEVEL READ COMMITTED; ${write}; DO RELEASE_LOCK('hold')`);
+    const codes = (await warnings).map(({ code }) => code).filter((code) => code !== 26112);
+    return { codes, rows: (await target.sql(`SELECT n FROM d.t WHERE n <= ${last} ORDER BY n`)).map(({ n }) => n).join() };
+  }
+  const indexed = "CREATE TABLE t (n INT, KEY (n)); INSERT t SELECT seq FROM seq_1_to_2000";
+
+  test("while the only copies are deleted", async () => {
+    expect(await deleteBeside(indexed, "INSERT d.t VALUES (3)")).toEqual({ codes: [], rows: "3" });
+  });
+
+  test("while some copies are deleted", async () => {
+    const copied = `${indexed}; INSERT t VALUES (60)`;
+    expect(await deleteBeside(copied, "INSERT d.t VALUES (60)", 60)).toEqual({ codes: [], rows: "60,60" });
+  });
+
+  test("which is a warning if the transaction also writes to MyISAM", async () => {
+    const copied = `${indexed}; CREATE TABLE m (n INT) ENGINE=MyISAM; CREATE TRIGGER noted AFTER DELETE ON t FOR EACH ROW INSERT m VALUES (OLD.n)`;
+    expect((await deleteBeside(copied, "INSERT d.t VALUES (3)")).codes).toEqual([36173]);
+  });
+
+  test("while the first matches of a scan are deleted", async () => {
+    const copied = "CREATE TABLE t (n INT); INSERT t VALUES (1), (2), (70), (3), (4), (5)";
+    expect(await deleteBeside(copied, "UPDATE d.t SET n = 3 WHERE n = 70")).toEqual({ codes: [], rows: "3" });
   });
 });

@@ -169,6 +169,12 @@ export function selectList(plan: TablePlan): ByteString {
     .join();
 }
 
+/** An expression for a number that differs between unequal rows, almost certainly. */
+export function rowChecksum(plan: TablePlan): ByteString {
+  const parts = sourceColumns(plan).map((column) => `IFNULL(CRC32(${imageOf(column).select}),-1)`);
+  return `CRC32(CONCAT_WS(0x2c,${parts.join()}))`;
+}
+
 /** Each distinct row that meets the condition, followed by the number of its copies. */
 export function countQuery(plan: TablePlan, condition: ByteString): ByteString {
   const images = sourceColumns(plan).map(imageOf);
