@@ -1,7 +1,7 @@
 /** Copies one chunk: finds its end, reads its rows, and commits them to the target together with the progress row. */
 import { MysqlServerError, type RowPacketBatch } from "@skein/mysql";
 import { bytesOf, textOf } from "../target/core/meta-tables.ts";
-import { duplicateIn, StatementFailure } from "../target/target-errors.ts";
+import { duplicateIn, Overtaken, StatementFailure } from "../target/target-errors.ts";
 import { type CopyRun, type CopyTable, move, type TableReading } from "./copy-run.ts";
 import {
   boundaryByCount,
@@ -13,7 +13,7 @@ import {
   nextNumber,
   type Stretch,
 } from "./core/chunk-plan.ts";
-import { collisionError, isProtected, Overtaken, writeAmongOthers } from "./merged-rows.ts";
+import { collisionError, isProtected, writeAmongOthers } from "./merged-rows.ts";
 import type { PreparedStatements } from "./prepared-writer.ts";
 import { refusingValues } from "./refuse-values.ts";
 import { type RowCondition, streamWhere } from "./row-condition.ts";

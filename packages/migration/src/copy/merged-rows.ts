@@ -20,14 +20,11 @@ import { KeyCollisions, protectsShards, type RoutedShard } from "../shard/key-co
 import { textLiteral, textOf } from "../target/core/meta-tables.ts";
 import { storeWarning } from "../target/row-warning-store.ts";
 import type { Target, TransactionOptions } from "../target/target.ts";
-import { duplicateIn } from "../target/target-errors.ts";
+import { duplicateIn, Overtaken } from "../target/target-errors.ts";
 import { type CopyRun, type CopyTable, isMerged, type TableReading } from "./copy-run.ts";
 import { boundLiteral } from "./core/chunk-plan.ts";
 import { type OnRows, pieces, textEncoder } from "./row-writer.ts";
 import { type TargetTablePlace, targetName } from "./structures.ts";
-
-/** The transaction is rolled back and repeated: another writer came between a look at the target and a write. */
-export class Overtaken extends Error {}
 
 /**
  * A source registers its target tables before it writes to them. So if this is still false just before COMMIT, the transaction's REPLACE

@@ -52,12 +52,14 @@ export class PreparedStatements {
   async get(connection: Connection, shape: PreparedShape, signal: AbortSignal): Promise<PreparedStatement | null> {
     let statements = this.#known.get(connection);
     if (statements === undefined) this.#known.set(connection, (statements = new Map()));
-    const key = `${shape.rowsPerStatement} ${shape.head}${shape.tail}`;
+    // All that the text is made of: shards of one table differ only in their constants.
+    const { head, tail, rowsPerStatement: count } = shape;
+    const row = `(${[...Array<string>(shape.columns).fill("?"), ...shape.constants].join(",")})`;
+    const key = `${head}${row}${tail} ${count}`;
     let statement = statements.get(key);
     if (statement === undefined) {
-      const row = `(${[...Array<string>(shape.columns).fill("?"), ...shape.constants].join(",")})`;
       try {
-        statement = await connection.prepare(shape.head + Array<string>(shape.rowsPerStatement).fill(row).join(",") + shape.tail, signal);
+        statement = await connection.prepare(head + Array<string>(count).fill(row).join(",") + tail, signal);
       } catch (error) {
         if (error instanceof MysqlServerError) return null; // too many of them on this server, or a proxy that knows none
         throw error;

@@ -7,7 +7,7 @@ import { loadCopyState } from "../copy/copy-store.ts";
 import { createCopyUnit } from "../copy/copy-unit.ts";
 import { endpointOf } from "../endpoint.ts";
 import { expectSources } from "../shard/task-locks.ts";
-import { doubtsOf, prepare } from "../sync/testing/history.ts";
+import { copyWith, doubtsOf, prepare } from "../sync/testing/history.ts";
 import { never, start, synced, world } from "../sync/testing/running-unit.ts";
 import { testSubtask } from "../testing/subtask.ts";
 
@@ -80,6 +80,25 @@ describe.each([false, true])("safe mode %s", (safeMode) => {
     for (const step of steps) await apply(step);
     await expect.poll(() => target.sql("SHOW INDEX FROM d.t WHERE Key_name = 'x'"), { timeout: 30_000 }).toHaveLength(1);
   });
+});
+
+test.each([
+  ["INT", "PRIMARY KEY"],
+  ["INT", "NULL"],
+  ["BIT(24)", "PRIMARY KEY"],
+])("large shards that share the copy's connections keep their own value, with %s and %s", async (type, key) => {
+  const shards = ["1", "2", "3", "4", "5"];
+  const fill = (shard: string) =>
+    `CREATE TABLE t_${shard} (id INT ${key}, v ${type}); INSERT t_${shard} SELECT ${shard}0000 + seq, seq FROM seq_1_to_3000`;
+  await prepare(source, target, {
+    prepared: `CREATE TABLE t (id INT, v ${type}, shard VARCHAR(9) ${key === "NULL" ? "" : ", PRIMARY KEY (shard, id)"})`,
+    copied: "DO 0",
+    logged: shards.map(fill).join(";"),
+  });
+  const usual = testSubtask(source, target, { mode: "full", name: "merged", routes: [route] });
+  await copyWith({ ...usual, dumper: { ...usual.dumper, threads: 1 }, loader: { ...usual.loader, poolSize: 1 } });
+  const counts = await target.sql("SELECT shard, id DIV 10000 origin, COUNT(*) n FROM d.t GROUP BY 1, 2 ORDER BY 1, 2");
+  expect(counts).toEqual(shards.map((shard) => ({ shard, origin: shard, n: "3000" })));
 });
 
 const uniqueKeys = async () =>

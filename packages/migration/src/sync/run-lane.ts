@@ -2,7 +2,7 @@
 
 import { type ByteString, type Connection, MysqlServerError, type ResultSet } from "@skein/mysql";
 import type { Target, TransactionOptions } from "../target/target.ts";
-import { StatementFailure } from "../target/target-errors.ts";
+import { Overtaken, StatementFailure } from "../target/target-errors.ts";
 import { deleteEach } from "./core/counted-rows.ts";
 import type { Lane } from "./core/plan-batch.ts";
 import { FoundRows } from "./core/sought-rows.ts";
@@ -46,15 +46,13 @@ export async function runLane(
       await target.transactionWith(apply, options);
       return outcome;
     } catch (error) {
-      if (!(error instanceof RowsArrived)) throw error;
+      if (!(error instanceof Overtaken)) throw error;
     }
   }
 }
 
 /** Then rows are deleted one by one, which is slow, but safe from other writers. */
 const listTriesMax = 5;
-
-class RowsArrived extends Error {}
 
 /** Builds statements while the target works: `execute` returns once its own are sent, and the others build the lane's as they wait. */
 class OverlappingSession implements RowSession {
@@ -86,7 +84,7 @@ class OverlappingSession implements RowSession {
   }
 
   reportRace(plan: TablePlan): void {
-    if (this.#lane.isTransactional) throw new RowsArrived();
+    if (this.#lane.isTransactional) throw new Overtaken();
     this.raced.push(plan);
   }
 

@@ -70,3 +70,6 @@ export function codedTargetError(error: unknown, statement: string): unknown {
   if (error instanceof MysqlConnectionError) return dmErrors.databaseDriver([], error);
   return error;
 }
+
+/** The transaction is rolled back and repeated: another writer came between a look at the target and a write. */
+export class Overtaken extends Error {}
