@@ -5,7 +5,7 @@ import { seeds } from "@skein/sim";
 import { afterAll, beforeAll, describe, expect, test } from "vitest";
 import { catchUp, prepare } from "./testing/history.ts";
 import { startLeanServers } from "./testing/lean-servers.ts";
-import { BulkTable, numbersTable } from "./testing/random-bulk.ts";
+import { BulkTable, bulkSession, numbersTable } from "./testing/random-bulk.ts";
 import { expectSameRows } from "./testing/running-unit.ts";
 
 const servers = new AsyncDisposableStack();
@@ -14,8 +14,6 @@ beforeAll(async () => {
   all = await startLeanServers(servers, "mariadb", "mysql");
 });
 afterAll(() => servers.disposeAsync());
-
-const session = "SET sql_mode = '', NAMES utf8mb4, explicit_defaults_for_timestamp = 1";
 
 describe.each([
   ["mariadb", "mysql"],
@@ -30,13 +28,13 @@ describe.each([
     // Safe mode refuses a change of a key with a partial image.
     const image = `SET binlog_row_image = ${safeMode ? "FULL" : random.pick(["FULL", "MINIMAL"])}`;
     const config = await prepare(source, target, {
-      copied: [session, numbersTable, ...tables.flatMap((table) => [table.create, table.fill()])].join(";"),
-      logged: [session, image, ...changes.values()].join(";"),
+      copied: [bulkSession, numbersTable, ...tables.flatMap((table) => [table.create, table.fill()])].join(";"),
+      logged: [bulkSession, image, ...changes.values()].join(";"),
     });
     await catchUp({ ...config, syncer: { ...config.syncer, safeMode } });
     for (const table of tables) {
       const history = `${table.create};\n${image};\n${changes.get(table)}`;
-      expect(await expectSameRows(source, target, table.exactly("d"), history), history).toBeGreaterThan(0);
+      expect(await expectSameRows(source, target, table.exactly(`d.${table.name}`), history), history).toBeGreaterThan(0);
     }
   });
 });

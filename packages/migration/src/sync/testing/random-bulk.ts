@@ -49,6 +49,8 @@ const rowCount = 3000;
 /** Each family prints JSON in its own way. */
 const valueTypes = columnTypes.filter(({ type }) => type !== "JSON");
 
+export const bulkSession = "SET sql_mode = '', NAMES utf8mb4, explicit_defaults_for_timestamp = 1";
+
 export const numbersTable = `CREATE TABLE numbers (i INT PRIMARY KEY);
   INSERT numbers VALUES ${Array.from({ length: rowCount }, (_, at) => `(${at})`).join()}`;
 
@@ -59,7 +61,7 @@ export class BulkTable {
   readonly name: string;
   readonly create: string;
 
-  constructor(random: Random, name: string) {
+  constructor(random: Random, name: string, layout?: string) {
     this.#random = random;
     this.name = name;
     const spelled = keyTypes.filter(({ spellings }) => spellings.length > 1);
@@ -67,7 +69,7 @@ export class BulkTable {
     this.#keys = { k, u };
     this.#value = random.pick(valueTypes);
     const part = (column: string, { prefix }: KeyType) => (prefix === undefined ? column : `${column}(${prefix})`);
-    const keys = random.pick(layouts).replace("@k", part("k", k)).replace("@u", part("u", u));
+    const keys = (layout ?? random.pick(layouts)).replace("@k", part("k", k)).replace("@u", part("u", u));
     this.create = `CREATE TABLE ${name} (n INT, k ${k.type}, u ${u.type}, v ${this.#value.type}, ${keys}) CHARSET utf8mb4`;
   }
 
@@ -95,13 +97,13 @@ export class BulkTable {
     ]);
   }
 
-  /** The rows as a derived table that shows every byte and digit. */
-  exactly(schema: string): string {
+  /** The rows of a table like this one, as a derived table that shows every byte and digit. */
+  exactly(table: string, label = "''"): string {
     const types = { k: this.#keys.k.type, u: this.#keys.u.type, v: this.#value.type };
     const shown = Object.entries(types).map(
       ([column, type]) => `HEX(CAST(${/^(?:FLOAT|DOUBLE)/.test(type) ? `${column} + 0e0` : column} AS BINARY)) ${column}`,
     );
-    return `(SELECT n, ${shown.join()} FROM ${schema}.${this.name}) exact`;
+    return `(SELECT ${label} label, n, ${shown.join()} FROM ${table}) exact`;
   }
 
   #rows(condition: string, shift: number): string {

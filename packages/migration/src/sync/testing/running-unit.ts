@@ -56,7 +56,8 @@ export async function synced(running: Running, config: SubtaskConfig): Promise<v
   await source.execute("CREATE DATABASE IF NOT EXISTS skein_mark CHARSET ascii");
   await source.execute("CREATE TABLE IF NOT EXISTS skein_mark.mark (id INT PRIMARY KEY, n BIGINT)");
   const mark = String(world.clock.nowMs());
-  await source.execute(`REPLACE INTO skein_mark.mark VALUES (1, ${mark})`);
+  // Sources that share a target each have a row.
+  await source.execute(`REPLACE INTO skein_mark.mark VALUES (${config.from.port}, ${mark})`);
   await using target = await openConnection(world, endpointOf(config.to), { mode: "text" });
   let failure: unknown = null;
   void running.ended.then(({ error }) => {
@@ -64,7 +65,7 @@ export async function synced(running: Running, config: SubtaskConfig): Promise<v
   });
   for (let tries = 0; tries < 1500; tries++) {
     if (failure !== null) throw failure;
-    const { rows } = await target.query("SELECT n FROM skein_mark.mark").catch(() => ({ rows: [] }));
+    const { rows } = await target.query(`SELECT n FROM skein_mark.mark WHERE id = ${config.from.port}`).catch(() => ({ rows: [] }));
     if (rows[0]?.[0] === mark) return;
     await world.clock.sleep(20);
   }
@@ -85,13 +86,18 @@ export async function contents(server: DatabaseServer, table: string): Promise<s
   return rows.map((row) => JSON.stringify(row)).sort();
 }
 
-/** Returns how many there are. Shows a few from the first difference on, since the diff of whole large tables takes minutes. */
+/** Returns how many there are. */
 export async function expectSameRows(source: DatabaseServer, target: DatabaseServer, table: string, label = table): Promise<number> {
   const [expected, found] = await Promise.all([contents(source, table), contents(target, table)]);
+  expectSameLists(expected, found, label);
+  return expected.length;
+}
+
+/** Shows a few rows from the first difference on, since the diff of whole large tables takes minutes. */
+export function expectSameLists(expected: readonly string[], found: readonly string[], label: string): void {
   const first = expected.findIndex((row, at) => row !== found[at]);
   const from = first < 0 ? expected.length : first;
   expect(found.slice(from, from + 20), `${label}: ${found.length} of ${expected.length} rows`).toEqual(expected.slice(from, from + 20));
-  return expected.length;
 }
 
 /** Views are not migrated. */
