@@ -8,6 +8,7 @@ import {
   lockId,
   type Member,
   memberOf,
+  missedBy,
   type Rules,
   type Shard,
   shardName,
@@ -128,7 +129,9 @@ export function unlock(group: Group, unlocking: Unlocking, rules: Rules): { read
       const workaround = `Nothing was unlocked, because the second statement would be lost. ${remedy(rules.task, rival)}`;
       throw dmErrors.shardDdlDifferent([id, ...sides]).with({ workaround });
     }
-    const [late] = [...arrivals(group, waiter).awaited.map(shardName), ...rules.absent];
+    const { awaited } = arrivals(group, waiter);
+    if (request.kind === "alter" && !unlocking.isForced) refuseReusedName(group, request, awaited);
+    const [late] = [...awaited.map(shardName), ...rules.absent];
     const harm = late === undefined || unlocking.isForced ? null : request.kind === "alter" ? harmOf(request) : "may remove its rows";
     if (harm !== null) {
       throw dmErrors.lockResolving([`${late} has not reached ${textOf(request)}, which ${harm}`]).with({
@@ -137,6 +140,22 @@ export function unlock(group: Group, unlocking: Unlocking, rules: Rules): { read
     }
   }
   return { group: withMember(group, { ...waiter, waiting: { ...waiter.waiting, ruling: runs ? "run" : "skip" } }), shard: waiter };
+}
+
+/** An earlier unlock has taken a column from a shard that is left behind. A new one of that name would hide the loss. */
+function refuseReusedName(group: Group, request: AlterRequest, awaited: readonly Member[]): void {
+  for (const member of awaited) {
+    const name = missedBy(group, member)
+      .flatMap(({ retires }) => retires)
+      .find((each) => [member.structure, request.after].every((structure) => columnOf(structure, each) !== undefined));
+    if (name === undefined || columnOf(request.before, name) !== undefined) continue;
+    throw dmErrors
+      .lockResolving([`${shardName(member)} still has a column ${name}, whose values ${textOf(request)} would not bring back`])
+      .with({
+        workaround:
+          "Nothing was unlocked. Please wait for it. If it ran the statement before its copy, use `--force-remove`, and then `validation repair --all-rows`.",
+      });
+  }
 }
 
 /** The command that runs the waiter's statement without the other shards. */
