@@ -4,7 +4,7 @@ import { seededRandom } from "@skein/base";
 import { openConnection } from "@skein/mysql";
 import { type DatabaseServer, startMariadb, startMysql } from "@skein/servers";
 import { seeds } from "@skein/sim";
-import { afterAll, beforeAll, describe, expect, test } from "vitest";
+import { afterAll, beforeAll, describe, expect, onTestFinished, test } from "vitest";
 import { emptyTableFilter } from "../config/subtask-config.ts";
 import { loadCopyState } from "../copy/copy-store.ts";
 import { createCopyUnit } from "../copy/copy-unit.ts";
@@ -42,14 +42,15 @@ describe.each(["optimistic", "pessimistic"] as const)("%s", (shardMode) => {
   async function rollOut(
     tables: string,
     statements: string | (() => Promise<void>),
-    { prepared = "DO 0", from = source } = {},
+    { prepared = "DO 0", from = source, beforeTable = async () => {} } = {},
   ): Promise<string[]> {
     await from.sql(`DROP DATABASE IF EXISTS s1; DROP DATABASE IF EXISTS s2; CREATE DATABASE s1; CREATE DATABASE s2; ${onShards(tables)}`);
     await target.sql("DROP DATABASE IF EXISTS dm_meta; DROP DATABASE IF EXISTS skein_mark; DROP DATABASE IF EXISTS s");
     await target.sql(prepared);
     const config = testSubtask(from, target, { ...merging, mode: "all", shardMode });
     await expectSources(world, config, [config.sourceId], never);
-    await using copy = createCopyUnit(world, config, { worker: "w1" });
+    const faults = { ...world.faults, at: (point: string) => (point === "copy:begin" ? beforeTable() : Promise.resolve()) };
+    await using copy = createCopyUnit({ ...world, faults }, config, { worker: "w1" });
     await copy.run(never);
     await (typeof statements === "string" ? from.sql(onShards(statements)) : statements());
     await using connection = await openConnection(world, endpointOf(config.to), { mode: "bytes" });
@@ -148,6 +149,19 @@ describe.each(["optimistic", "pessimistic"] as const)("%s", (shardMode) => {
     await expectSources(world, config, [config.sourceId], never);
     await (code === null ? catchUp(config) : expect(catchUp(config)).rejects.toMatchObject({ code }));
     expect(await target.sql("SELECT id FROM s.t")).toHaveLength(2);
+  });
+
+  test("a shard that is copied under two names stops the task", async () => {
+    let begun = 0;
+    // The third table is new, so it is copied in a second pass, when both shards are finished.
+    const steps = ["CREATE TABLE s1.late (id INT PRIMARY KEY)", "DO 0", "RENAME TABLE s1.t TO s3.t; DELETE FROM s3.t"];
+    const beforeTable = async () => void (await source.sql(steps[begun++] ?? "DO 0"));
+    await source.sql("DROP DATABASE IF EXISTS skein_mark; CREATE DATABASE s3");
+    onTestFinished(async () => void (await source.sql("DROP DATABASE s3")));
+    await expect(rollOut("CREATE TABLE t (id INT PRIMARY KEY); INSERT t VALUES (#)", "DO 0", { beforeTable })).rejects.toMatchObject({
+      code: 36061,
+      rawCause: expect.stringContaining("`s1`.`t` was renamed during the copy"),
+    });
   });
 
   test("an incremental task that starts before a DROP DATABASE names the tables that stay", async () => {

@@ -288,11 +288,24 @@ export class ShardDdl {
       case "create":
         return await this.#create(part, turn);
       case "rename":
-        return isFollowed(part.to) ? await this.#rename(part, turn) : await this.#remove(dropPart(part.table), turn);
+        if (isFollowed(part.to)) return await this.#rename(part, turn);
+        if (!turn.isSkipped) this.#refuseSecondCopy(part.table, part.to);
+        return await this.#remove(dropPart(part.table), turn);
       case "drop":
       case "truncate":
         return await this.#remove(part, turn);
     }
+  }
+
+  /** The copy takes a shard's new name for another shard. */
+  #refuseSecondCopy(from: TableRef, to: TableRef): void {
+    const { shards, tables } = this.#options;
+    const target = tableName(shards.targetOf(from));
+    if (!tables.isWanted(to.schema, to.table) || tableName(shards.targetOf(to)) !== target) return;
+    const problem = `${tableName(from)} was renamed during the copy, so ${target} may have its rows from before and from after that`;
+    const remedy =
+      "if it has a key, use `binlog skip` and then `validation repair --all-rows`; otherwise empty it, and start the task with --remove-meta";
+    throw dmErrors.ddlJob([excerpt(this.#logged.event.sql)], new Error(`${problem}; ${remedy}`));
   }
 
   async #refuseMixing(action: string, table: TableRef): Promise<void> {
