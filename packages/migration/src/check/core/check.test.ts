@@ -158,6 +158,9 @@ describe("structures", () => {
     expect(shardProblems([plain, other], "optimistic")[0]?.short_error).toContain("`id` cannot be joined");
     const withType = (type: string) => table(`CREATE TABLE t (id int NOT NULL PRIMARY KEY, p ${type})`);
     expect(shardProblems([withType("int"), withType("point")], "optimistic")[0]?.short_error).toContain("`p` cannot be joined");
+    const mysqlYear = parseCreateTable("CREATE TABLE t (id int NOT NULL PRIMARY KEY, p year)", { schema: "shop", flavor: "mysql" });
+    expect(shardProblems([mysqlYear, withType("year")], "pessimistic")).toEqual([]);
+    expect(shardProblems([mysqlYear, withType("year(2)")], "pessimistic")).toHaveLength(1);
     expect(autoIncrementProblems([plain, more])).toHaveLength(2);
     expect(autoIncrementProblems([plain])).toEqual([]);
   });

@@ -231,8 +231,8 @@ export function shardProblems(tables: readonly TableDefinition[], mode: "pessimi
 
 const typeText = (column: ColumnDefinition): string => {
   const { name, length, decimals, unsigned, members } = column.type;
-  // An integer's display width affects only formatting, not its type.
-  const size = isIntegerType(name) ? undefined : length;
+  // An integer's display width affects only formatting, and MariaDB prints YEAR as YEAR(4).
+  const size = isIntegerType(name) || (name === "year" && length === 4) ? undefined : length;
   return [name, size, decimals, unsigned === true ? "unsigned" : "", members?.join(",")]
     .filter((part) => part !== undefined && part !== "")
     .join(" ");
