@@ -78,9 +78,9 @@ class OverlappingSession implements RowSession {
 
   async delete(sql: ByteString): Promise<number> {
     await this.running;
-    const result = await this.#whileBuilding(this.#connection.execute(sql, this.#signal).catch(failIn([sql])));
-    this.found.addResults([sql], [result]);
-    return result.affectedRows;
+    const results = await this.#whileBuilding(this.#connection.executeAll([sql], this.#signal).catch(failIn([sql])));
+    this.found.addResults([sql], results);
+    return results[0]?.affectedRows ?? 0;
   }
 
   reportRace(plan: TablePlan): void {

@@ -23,6 +23,8 @@ export type BrokenRule = "none" | "fence" | "oneTransaction";
 
 export class MemoryServer {
   readonly tables = new Map<string, MemoryTable>();
+  /** By variable, the rows whose checksums its last statement added up. */
+  readonly #sums = new Map<string, string>();
   epoch = 0;
 
   create(name: string, uniques: readonly (readonly string[])[], isTransactional = true): void {
@@ -67,11 +69,9 @@ export class MemoryServer {
     const removal = /^DELETE FROM (\S+) WHERE (.*?)(?: LIMIT (\d+))?$/s.exec(sql);
     if (removal !== null) {
       const table = this.#table(removal[1] as string);
-      const matches = condition(removal[2] as string);
-      let left = Number(removal[3] ?? Number.POSITIVE_INFINITY);
-      const { length } = table.rows;
-      table.rows = table.rows.filter((row) => left === 0 || !matches(row) || left-- === 0);
-      return length - table.rows.length;
+      const removed = new Set(this.#matches(table, removal[2] as string, removal[3]));
+      table.rows = table.rows.filter((row) => !removed.has(row));
+      return removed.size;
     }
     const update = /^UPDATE (\S+) SET (.*) WHERE (.*) LIMIT 1$/s.exec(sql);
     if (update === null) throw new Error(`not a statement of replication: ${sql}`);
@@ -83,15 +83,24 @@ export class MemoryServer {
     return 1;
   }
 
-  /** Answers the two questions that precede a removal from a table without a key: its first matches, or its copies of each row. */
+  /** Answers the questions around a removal from a table without a key: its first matches, its copies of each row, and its sums. */
   select(sql: string): ResultSet {
+    const [, one, other = ""] = /^SELECT (@\w+) = (@\w+)$/.exec(sql) ?? [];
+    if (one !== undefined) return { columns: [], rows: [[this.#sums.get(one) === this.#sums.get(other) ? "1" : "0"]] };
     const [, name = "", where = "", limit] = /FROM (\S+) .*?WHERE (.*) (?:LIMIT (\d+)|GROUP BY .*) FOR UPDATE$/s.exec(sql) ?? [];
-    const matches = this.#table(name)
-      .rows.filter(condition(where))
-      .map((row) => Object.values(row).map((text) => (text === "NULL" ? null : text)));
-    if (limit !== undefined) return { columns: [], rows: matches.slice(0, Number(limit)) };
+    const matches = this.#matches(this.#table(name), where, limit).map((row) =>
+      Object.values(row).map((text) => (text === "NULL" ? null : text)),
+    );
+    if (limit !== undefined) return { columns: [], rows: matches };
     const groups = [...Map.groupBy(matches, (row) => row.join()).values()];
     return { columns: [], rows: groups.map((copies) => [...(copies[0] ?? []), String(copies.length)]) };
+  }
+
+  #matches({ rows }: MemoryTable, where: string, limit: string | undefined): MemoryRow[] {
+    const [, inner = where, variable] = /^IF\((.*),(@\w+):=.*,0\)$/s.exec(where) ?? [];
+    const matches = rows.filter(condition(inner)).slice(0, Number(limit ?? Number.POSITIVE_INFINITY));
+    if (variable !== undefined) this.#sums.set(variable, JSON.stringify(matches));
+    return matches;
   }
 
   #table(name: string): MemoryTable {
