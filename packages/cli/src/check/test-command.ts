@@ -204,12 +204,7 @@ const otherServers = { SKEIN_MARIADB: "mariadb-11", SKEIN_MYSQL: "mysql-8" };
 const serverTests = ["packages/servers", "packages/mysql", "packages/migration"];
 
 function testSuites(filters: readonly string[], env: Readonly<Record<string, string>>): Suite[] {
-  const suite = (name: string, project: string, flags: readonly string[]) => testSuite(name, project, flags, env);
-  return [
-    ...(filters.length === 0 ? [suite("house", "unit", ["tests/house"])] : []),
-    suite("unit", "unit", filters.length === 0 ? ["--exclude", "tests/house/**"] : filters),
-    ...["simulation", "integration", "e2e", clientSuite].map((project) => suite(project, project, filters)),
-  ];
+  return ["unit", "simulation", "integration", "e2e", clientSuite].map((project) => testSuite(project, project, filters, env));
 }
 
 /**
