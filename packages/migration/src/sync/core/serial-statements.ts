@@ -1,10 +1,11 @@
 /** Changes applied in source order. Consecutive inserts into one table share statements. */
 import type { ByteString, PartialRow, Row } from "@skein/mysql";
 import type { SerialChange } from "./net-changes.ts";
-import { differsIn, isUpserted, obstacles, rivals } from "./own-columns.ts";
+import { differsIn, isUpserted } from "./own-columns.ts";
 import { hasAll, hasKey, patched } from "./partial-rows.ts";
 import { documentChecks, insertStatement, patchStatement, readSettings, singleRowChecks } from "./partial-statements.ts";
 import { LargeValues, oneRowText, valueOf, valuesText, whereText } from "./row-text.ts";
+import { obstacles, rivals } from "./rows-in-the-way.ts";
 import { packetBytesSpare, type StatementLimits, upsertTail } from "./statement-groups.ts";
 import { sessionFor, type TablePlan } from "./table-plan.ts";
 

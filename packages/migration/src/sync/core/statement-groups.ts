@@ -1,8 +1,8 @@
 /** Rows of one kind and table share statements. */
 import type { ByteString, Row } from "@skein/mysql";
-import { obstacles, rivals } from "./own-columns.ts";
 import type { PlanColumn } from "./plan-column.ts";
 import { isValueList, keyText, LargeValues, valuesText } from "./row-text.ts";
+import { obstacles, rivals } from "./rows-in-the-way.ts";
 import { sessionFor, type TablePlan } from "./table-plan.ts";
 
 export interface StatementLimits {
