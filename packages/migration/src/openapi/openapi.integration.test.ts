@@ -19,7 +19,7 @@ let database: DatabaseServer;
 let base: string;
 let address: string;
 let runsPrechecks = false;
-let onPrechecks = async () => {};
+let onStartStep = async () => {};
 let closeWorker: () => Promise<void>;
 
 beforeAll(async () => {
@@ -30,11 +30,12 @@ beforeAll(async () => {
   address = `127.0.0.1:${port}`;
   base = `http://${address}`;
   const checkTask: MasterParts["checkTask"] = async (...given) => {
-    await onPrechecks();
+    await onStartStep();
     return runsPrechecks ? await masterParts(world).checkTask(...given) : { passed: true, text: "pre-check is passed. " };
   };
+  const removeMeta: MasterParts["removeMeta"] = () => onStartStep();
   const flags = ["-openapi", "-max-sources-per-worker=2"];
-  const master = await startTestMaster(world, { name: "m1", folder, address, flags, parts: { checkTask } });
+  const master = await startTestMaster(world, { name: "m1", folder, address, flags, parts: { checkTask, removeMeta } });
   cleanups.push(() => master.close());
   const workerPort = await freePort(world);
   const worker = await startWorker(
@@ -246,10 +247,10 @@ describe("a master's HTTP", () => {
     }));
     const both = { ...task(), table_migrate_rule, source_config: { source_conf: sources } };
     expect((await api("POST", "/tasks", { task: both })).text).toContain("check_result");
-    // A master that dies during the prechecks must not take the task with it.
+    // A master that dies during the prechecks, or while it removes the checkpoints, must not take the task with it.
     const storedTasks: unknown[] = [];
-    onPrechecks = async () => void storedTasks.push((await api("GET", "/tasks")).body);
-    onTestFinished(() => void (onPrechecks = async () => {}));
+    onStartStep = async () => void storedTasks.push((await api("GET", "/tasks")).body);
+    onTestFinished(() => void (onStartStep = async () => {}));
     for (const options of [{ safe_mode_time_duration: "9s" }, { remove_meta: true }]) {
       expect(await api("POST", "/tasks/oat/start", { source_name_list: ["one"], ...options })).toMatchObject({ status: 200 });
       await expect
@@ -257,7 +258,7 @@ describe("a master's HTTP", () => {
         .toMatchObject({ body: { data: [{ stage: "Running" }, { stage: "Stopped" }] } });
       await api("POST", "/tasks/oat/stop", { source_name_list: ["one"] });
     }
-    expect(storedTasks).toMatchObject([{ total: 1 }, { total: 1 }]);
+    expect(storedTasks).toMatchObject([{ total: 1 }, { total: 1 }, { total: 1 }]);
     expect(await api("POST", "/tasks/oat/start", {})).toMatchObject({ status: 200 });
     await expect
       .poll(() => api("GET", "/tasks/oat/status"))

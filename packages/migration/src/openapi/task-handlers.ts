@@ -1,6 +1,5 @@
 /** Tasks: made, changed, started, stopped, removed. */
 
-import { timeLimit } from "@skein/base";
 import { checkHead } from "../check/core/report.ts";
 import { parseTask } from "../config/task-yaml.ts";
 import { dmErrors } from "../errors.ts";
@@ -127,23 +126,9 @@ async function startTask(request: ApiRequest, context: ApiContext): Promise<obje
     throw dmErrors.openapiCommon([`task ${name} have running subtasks, please stop them first`]);
   const [silent] = present.filter(({ source }) => !source.result);
   if (silent !== undefined) throw dmErrors.taskCannotStart([name, `no worker answers for source ${silent.source.sourceStatus?.source}`]);
-  try {
-    const options = { sources, removeMeta, startTime, safeModeDuration };
-    const answer = await ask(context, "StartTask", { task: yaml, replaces: true, ...options }, request.signal);
-    const found = textField(answer, "checkResult");
-    return startAnswer(request, found.startsWith(checkHead) ? found : "");
-  } finally {
-    await restore(context, yaml);
-  }
-}
-
-/** Brings back the subtasks that are gone, also if the client has hung up or the prechecks would fail. */
-async function restore(context: ApiContext, yaml: string): Promise<void> {
-  using limit = timeLimit(context.world.clock, 60_000, []);
-  const sourceCount = (text: string | undefined) => (text === undefined ? 0 : taskFromYaml(text).source_config.source_conf.length);
-  const left = (await taskYamls(context, limit.signal)).get(taskFromYaml(yaml).name);
-  if (sourceCount(left) < sourceCount(yaml))
-    await ask(context, "StartTask", { task: yaml, createOnly: true, isRestored: true }, limit.signal);
+  const options = { sources, removeMeta, startTime, safeModeDuration };
+  const found = textField(await ask(context, "StartTask", { task: yaml, replaces: true, ...options }, request.signal), "checkResult");
+  return startAnswer(request, found.startsWith(checkHead) ? found : "");
 }
 
 /** Empty if the prechecks pass without a warning, or cannot run. */

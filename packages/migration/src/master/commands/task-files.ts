@@ -37,11 +37,12 @@ export function taskFileCommands(
     await expectSources(context.world, first, [...sources], signal);
   };
   const subtasksIn = (leader: Leader, except?: string) => clusterSubtasks(leader.state, (password) => cipher.decrypt(password), except);
-  /** For the OpenAPI, which starts a stored task anew. Only after the prechecks: they may fail, or outlive this leader. */
-  const removeTask = async (leader: Leader, task: string, signal: AbortSignal) => {
+  /** Leaves the task as if it had just been created, so that nothing is lost if its start fails. */
+  const resetTask = async (leader: Leader, task: string, signal: AbortSignal) => {
     const sources = sourcesOfTask(leader.state, task);
-    await leader.apply({ kind: "removeSubtasks", task, sources });
-    const answers = await Promise.all(sources.map((source) => waitForStage(leader, task, source, "Delete", signal)));
+    await leader.apply({ kind: "forgetRuns", task, sources });
+    await leader.apply({ kind: "setStage", task, sources, stage: "Stopped" });
+    const answers = await Promise.all(sources.map((source) => waitForStage(leader, task, source, "Stop", signal)));
     const failed = answers.find(({ result }) => !result);
     if (failed !== undefined) throw dmErrors.taskCannotStart([task, failed.msg]);
   };
@@ -63,34 +64,27 @@ export function taskFileCommands(
             (source): CommonWorkerResponse => ({ result: false, msg: "source not found in task's config", source, worker: "" }),
           );
           if (subtasks.length === 0) return { result: true, msg: "", sources: failures, checkResult: "" };
-          // Only the OpenAPI's handlers can set it, for a task that was there a moment ago. It must come back although a server is down.
-          const isRestored = request["isRestored"] === true;
           const removesMeta = request["removeMeta"] === true || task.shape["remove-meta"];
           if (request["isImport"] === true && !removesMeta) await refuseCutOver(context.world, clear, signal);
+          // Only the OpenAPI's handlers can set it, to start a stored task anew.
           const replaces = request["replaces"] === true;
           const others = subtasksIn(leader, replaces ? task.name : undefined);
-          const check = isRestored
-            ? { passed: true, text: "" }
-            : await parts.checkTask(clear, { errorCount: 10, warnCount: 10, startTime, removesMeta, ...others, signal });
+          const check = await parts.checkTask(clear, { errorCount: 10, warnCount: 10, startTime, removesMeta, ...others, signal });
           if (!check.passed) return { result: false, msg: "", sources: [], checkResult: check.text };
           for (const each of withUntil(clear, text(request, "until"))) await checkUntil(context.world, each, signal);
-          if (replaces) await removeTask(leader, task.name, signal);
-          const isNew = sourcesOfTask(leader.state, task.name).length === 0;
+          if (replaces) await resetTask(leader, task.name, signal);
+          const present = replaces ? [] : sourcesOfTask(leader.state, task.name);
           if (removesMeta) {
-            if (!isNew) {
-              const sources = sourcesOfTask(leader.state, task.name);
-              throw dmErrors.subtasksExist([task.name, sources]).with({ annotate: "while remove-meta is true" });
-            }
+            if (present.length > 0) throw dmErrors.subtasksExist([task.name, present]).with({ annotate: "while remove-meta is true" });
             for (const subtask of clear.slice(0, 1)) await parts.removeMeta(subtask, signal);
           }
-          await expectShards(leader, ready, signal).catch((error: unknown) => {
-            if (!isRestored) throw error;
-          });
-          const fresh = subtasks.filter((each) => leader.state.subtasks.get(each.sourceId)?.has(task.name) !== true);
+          await expectShards(leader, ready, signal);
+          const fresh = subtasks.filter(({ sourceId }) => !present.includes(sourceId));
           const starting = clear.filter((each) => fresh.some(({ sourceId }) => sourceId === each.sourceId));
           if (startTime === "" && request["createOnly"] !== true) await recordOrigins(context, starting, signal);
           await leader.apply({
             kind: "addSubtasks",
+            replaces,
             subtasks: subtasks.map((each) => ({ source: each.sourceId, task: task.name, toml: subtaskToToml(each) })),
             stage: request["createOnly"] === true ? "Stopped" : "Running",
             cliArgs:

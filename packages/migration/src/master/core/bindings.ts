@@ -3,7 +3,7 @@
 import type { Operation } from "@skein/metastore";
 import { encode, keys } from "../../wire/keys.ts";
 import { type Stage, stageNumbers } from "../../wire/messages.ts";
-import { type Draft, draftOf, type SchedulerState, workerOf, workerStage } from "./scheduler-state.ts";
+import { type Draft, draftOf, type SchedulerState, setNested, workerOf, workerStage } from "./scheduler-state.ts";
 
 export interface SchedulerNote {
   readonly kind: "bound" | "unbound";
@@ -33,6 +33,7 @@ export class Work {
   }
 
   putStage(source: string, task: string, stage: Stage): void {
+    setNested(this.draft.stages, source, task, stage);
     this.operations.push({
       op: "put",
       key: keys.stage(source, task),

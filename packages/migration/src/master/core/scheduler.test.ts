@@ -1,6 +1,7 @@
 import { isCodedError, seededRandom } from "@skein/base";
 import { describe, expect, test } from "vitest";
 import { keys } from "../../wire/keys.ts";
+import { stageNumbers } from "../../wire/messages.ts";
 import {
   type Decision,
   emptyState,
@@ -49,6 +50,26 @@ test("a value that cannot be read costs its own task its stage, and is reported"
   );
   expect([...(state.stages.get("s") ?? [])]).toEqual([["a", "Running"]]);
   expect(unreadable).toEqual([keys.stage("s", "b")]);
+});
+
+test("a task survives a leader that ends while starting it anew", () => {
+  const store = new Map<string, string>();
+  let state = emptyState;
+  for (const event of [...online("w"), addSource("s"), addTask("a", "s"), { kind: "forgetRuns", task: "a", sources: ["s"] } as const]) {
+    const decision = step(state, event);
+    apply(store, decision);
+    state = decision.state;
+  }
+  const stored = [...store].map(([key, text]) => ({ key, text }));
+  apply(
+    store,
+    repair(
+      stateFrom(stored, (key) => expect.fail(key)),
+      new Set(["w"]),
+    ),
+  );
+  expect(store.get(keys.subtask("s", "a"))).toBe("task=a");
+  expect(JSON.parse(store.get(keys.stage("s", "a")) ?? "")).toMatchObject({ expect: stageNumbers.Stopped });
 });
 
 function codeOf(act: () => unknown): number {

@@ -53,10 +53,13 @@ export type SchedulerEvent =
       readonly subtasks: readonly NewSubtask[];
       readonly stage: Stage;
       readonly cliArgs: CliArgsValue | null;
+      /** Also those that exist. */
+      readonly replaces?: boolean;
     }
   | { readonly kind: "updateSubtasks"; readonly subtasks: readonly NewSubtask[] }
   | { readonly kind: "setStage"; readonly task: string; readonly sources: readonly string[]; readonly stage: Stage }
-  | { readonly kind: "removeSubtasks"; readonly task: string; readonly sources: readonly string[] }
+  /** `forgetRuns` keeps the configurations. A stage must follow, which the worker takes for a new task's. */
+  | { readonly kind: "removeSubtasks" | "forgetRuns"; readonly task: string; readonly sources: readonly string[] }
   | ({ readonly kind: "switchRelay" } & RelaySwitch)
   | { readonly kind: "relayStage"; readonly source: string; readonly stage: Stage }
   | { readonly kind: "transfer"; readonly source: string; readonly worker: string }
@@ -80,6 +83,9 @@ export function repair(state: SchedulerState, online: ReadonlySet<string>): Deci
     }
   }
   for (const source of taken) if (work.draft.extraBounds.has(source)) work.release(source, "another worker has it");
+  // The previous leader ended right after `forgetRuns`, or the stage is unreadable. Stopped, the task is listed and can be resumed.
+  for (const [source, tasks] of work.draft.subtasks)
+    for (const task of tasks.keys()) if (work.draft.stages.get(source)?.has(task) !== true) work.putStage(source, task, "Stopped");
   work.fill();
   settle(work);
   return work.decision();
@@ -169,7 +175,7 @@ export function step(state: SchedulerState, event: SchedulerEvent): Decision {
     case "addSubtasks": {
       const tasks = new Set(event.subtasks.map((each) => each.task));
       if (tasks.size > 1) throw dmErrors.subtasksMixed([[...tasks].toSorted()]);
-      const fresh = event.subtasks.filter((each) => draft.subtasks.get(each.source)?.has(each.task) !== true);
+      const fresh = event.subtasks.filter((each) => event.replaces === true || draft.subtasks.get(each.source)?.has(each.task) !== true);
       if (fresh.length === 0 && event.subtasks.length > 0) {
         const sources = event.subtasks.map((each) => each.source).toSorted();
         throw dmErrors.subtasksExist([[...tasks].join(""), sources]);
@@ -178,7 +184,6 @@ export function step(state: SchedulerState, event: SchedulerEvent): Decision {
       if (unbound.length > 0) throw dmErrors.sourcesNotBound([unbound.toSorted()]);
       for (const each of fresh) {
         setNested(draft.subtasks, each.source, each.task, each.toml);
-        setNested(draft.stages, each.source, each.task, event.stage);
         // Write the flags and configuration before the stage, so that anyone who sees the stage finds them.
         operations.push({ op: "put", key: keys.subtask(each.source, each.task), value: each.toml });
         if (event.cliArgs !== null)
@@ -197,19 +202,22 @@ export function step(state: SchedulerState, event: SchedulerEvent): Decision {
     case "setStage": {
       requireSubtasks(draft, event.task, event.sources);
       for (const source of event.sources) {
-        setNested(draft.stages, source, event.task, event.stage);
         // A start after a stop is a new run. This comes before the stage, so that anyone who sees the stage finds it gone.
         if (event.stage === "Stopped") operations.push({ op: "delete", select: { key: keys.finished(source, event.task) } });
         work.putStage(source, event.task, event.stage);
       }
       break;
     }
+    case "forgetRuns":
     case "removeSubtasks": {
       requireSubtasks(draft, event.task, event.sources);
       for (const source of event.sources) {
-        for (const nested of [draft.subtasks, draft.stages, draft.loadTasks]) deleteNested<unknown>(nested, source, event.task);
+        if (event.kind === "removeSubtasks") {
+          deleteNested(draft.subtasks, source, event.task);
+          operations.push({ op: "delete", select: { key: keys.subtask(source, event.task) } });
+        }
+        for (const nested of [draft.stages, draft.loadTasks]) deleteNested<unknown>(nested, source, event.task);
         for (const key of [
-          keys.subtask(source, event.task),
           keys.stage(source, event.task),
           keys.cliArgs(event.task, source),
           keys.origin(source, event.task),
