@@ -73,10 +73,10 @@ export function versionAfter(group: Group, member: Member, request: AlterRequest
   return group.version - missed.length + at + 1;
 }
 
-/** A column of the structure that one of the statements took away. */
-export function retiredColumn(statements: readonly JointStatement[], structure: Structure) {
+/** A column of all these structures that one of the statements took away. */
+export function retiredColumn<T extends Pick<JointStatement, "retires">>(statements: readonly T[], ...structures: Structure[]) {
   for (const statement of statements) {
-    const name = statement.retires.find((each) => columnOf(structure, each) !== undefined);
+    const name = statement.retires.find((each) => structures.every((structure) => columnOf(structure, each) !== undefined));
     if (name !== undefined) return { name, statement };
   }
   return null;

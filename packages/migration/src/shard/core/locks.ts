@@ -1,6 +1,6 @@
 /** Groups as operators see them: locks, and what `unlock` does to one. */
 import { dmErrors } from "../../errors.ts";
-import { awaitedBy, decide, isWaiting, rivalsOf, type Waiter } from "./decide.ts";
+import { awaitedBy, decide, isWaiting, retiredColumn, rivalsOf, type Waiter } from "./decide.ts";
 import {
   type AlterRequest,
   activeMembers,
@@ -145,9 +145,7 @@ export function unlock(group: Group, unlocking: Unlocking, rules: Rules): { read
 /** An earlier unlock has taken a column from a shard that is left behind. A new one of that name would hide the loss. */
 function refuseReusedName(group: Group, request: AlterRequest, awaited: readonly Member[]): void {
   for (const member of awaited) {
-    const name = missedBy(group, member)
-      .flatMap(({ retires }) => retires)
-      .find((each) => [member.structure, request.after].every((structure) => columnOf(structure, each) !== undefined));
+    const name = retiredColumn(missedBy(group, member), member.structure, request.after)?.name;
     if (name === undefined || columnOf(request.before, name) !== undefined) continue;
     throw dmErrors
       .lockResolving([`${shardName(member)} still has a column ${name}, whose values ${textOf(request)} would not bring back`])
@@ -166,7 +164,7 @@ export function unlockCommand(group: Group, { source, schema, table }: Shard, { 
 
 /** What could happen to the rows of a shard that is left behind, without any error. */
 export function harmOf({ changes, after }: AlterRequest): string | null {
-  const reused = changes.flatMap(({ retires }) => retires).find((name) => columnOf(after, name) !== undefined);
+  const reused = retiredColumn(changes, after)?.name;
   if (reused !== undefined) return `gives the name ${reused} to another column`;
   return changes.some(({ effect }) => effect.kind === "together" && effect.reason === "removesRows") ? "removes its rows too" : null;
 }
