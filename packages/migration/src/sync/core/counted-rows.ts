@@ -118,7 +118,7 @@ function indexLookups({ indexes }: TablePlan, rows: readonly Row[]): ByteString[
 /** How many rows of a sample these columns tell apart. */
 function varietyOf(columns: readonly PlanColumn[], rows: readonly Row[]): number {
   if (columns.length === 0) return 0;
-  return new Set(rows.slice(0, sampleRows).map((row) => columns.map((column) => valueOf(column, row)).join())).size;
+  return new Set(rows.slice(0, sampleRows).map((row) => columns.map((column) => valueOf(column, row) ?? "\0").join())).size;
 }
 
 /** Compares only the column that best tells the rows apart. Several times cheaper than `listCondition`, but may match other rows too. */
@@ -132,8 +132,8 @@ export function roughCondition({ plan, rows }: RemovalList): ByteString {
 
 /** Whether a column has a different value in every row of a sample. */
 export function hasKeyLikeColumn({ plan, rows }: RemovalList): boolean {
-  const sample = rows.slice(0, sampleRows);
-  return plan.columns.some((column) => new Set(sample.map(({ row }) => valueOf(column, row))).size === sampleRows);
+  const sample = rows.slice(0, sampleRows).map(({ row }) => row);
+  return plan.columns.some((column) => varietyOf([column], sample) === sampleRows);
 }
 
 /** NULL equals nothing in an IN list, so the condition branches on each column that is NULL in only some of the rows. */

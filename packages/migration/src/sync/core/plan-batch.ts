@@ -14,6 +14,7 @@ import type { CountedChanges, Entry, NetChanges, SerialChange } from "./net-chan
 import { isUpserted } from "./own-columns.ts";
 import { hasAll } from "./partial-rows.ts";
 import type { PlanColumn } from "./plan-column.ts";
+import { obstacles, rivals } from "./rows-in-the-way.ts";
 import { serialStatements } from "./serial-statements.ts";
 import { type FoundRows, SoughtRows } from "./sought-rows.ts";
 import { StatementGroups, type StatementLimits } from "./statement-groups.ts";
@@ -306,10 +307,10 @@ function laneStatements({ items, serial, counted, passing }: LaneWork, limits: B
       removals.add("delete", after.plan, after.row);
       puts.add("insert", after.plan, after.row);
     } else if (safe && isUpserted(after.plan)) {
-      removals.add("evict", after.plan, after.row);
+      removals.deleteWhere(after.plan, rivals(after.plan, after.row, after.row));
       puts.add("update", after.plan, after.row, after.plan.columns);
     } else if (safe) {
-      removals.add("clear", after.plan, after.row);
+      removals.deleteWhere(after.plan, obstacles(after.plan, after.row));
       puts.add("replace", after.plan, after.row);
     } else if (before === null) puts.add("insert", after.plan, after.row);
     else if (before.plan !== after.plan || movesUniqueValue(entry)) {

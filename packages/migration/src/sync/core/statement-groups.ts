@@ -2,7 +2,6 @@
 import type { ByteString, Row } from "@skein/mysql";
 import type { PlanColumn } from "./plan-column.ts";
 import { isValueList, keyText, LargeValues, valuesText } from "./row-text.ts";
-import { obstacles, rivals } from "./rows-in-the-way.ts";
 import { sessionFor, type TablePlan } from "./table-plan.ts";
 
 export interface StatementLimits {
@@ -22,19 +21,15 @@ export const packetBytesSpare = 1024;
 /** Planning conditions that are joined by OR takes quadratic time if several indexes fit them. */
 const conditionsMax = 50;
 
-/** `evict` deletes the row's `rivals`, and `clear` its `obstacles`. */
-export type StatementKind = "insert" | "replace" | "update" | "delete" | "evict" | "clear";
+export type StatementKind = "insert" | "replace" | "update" | "delete";
 
-const removes = (kind: StatementKind): boolean => kind === "delete" || kind === "evict" || kind === "clear";
+/** `deleteWhere` has conditions in place of rows. */
+type GroupKind = StatementKind | "deleteWhere";
 
-function textOf(kind: StatementKind, plan: TablePlan, row: Row): ByteString | null {
-  if (!removes(kind)) return valuesText(plan, row);
-  if (kind === "delete") return keyText(plan, row);
-  return kind === "evict" ? rivals(plan, row, row) : obstacles(plan, row);
-}
+const removes = (kind: GroupKind): boolean => kind === "delete" || kind === "deleteWhere";
 
 interface Group {
-  readonly kind: StatementKind;
+  readonly kind: GroupKind;
   readonly plan: TablePlan;
   readonly statements: ByteString[];
   head: ByteString;
@@ -53,24 +48,20 @@ export class StatementGroups {
 
   /** `assigned`: the columns that an update sets, the same for all rows of a table. */
   add(kind: StatementKind, plan: TablePlan, row: Row, assigned?: readonly PlanColumn[]): void {
-    const limits = this.#limits;
-    const text = textOf(kind, plan, row);
-    if (text === null) return;
     const group = this.#group(kind, plan, assigned);
-    const isAlone = !limits.multipleRows || (plan.overwritesSingly && (kind === "replace" || kind === "update"));
-    const isCondition = removes(kind) && !(kind === "delete" && isValueList(plan));
-    const rowsMax = isCondition && plan.indexes.length > 1 ? Math.min(conditionsMax, limits.statementRowsMax) : limits.statementRowsMax;
-    if (group.rows > 0 && (isAlone || group.rows >= rowsMax || group.text.length + text.length > limits.statementBytesMax)) {
-      this.#close(group);
-    }
-    if (!removes(kind) && text.length + group.head.length + group.tail.length > limits.packetBytesMax - packetBytesSpare) {
-      const large = new LargeValues(limits.packetBytesMax);
-      const short = valuesText(plan, row, large);
-      group.statements.push(...large.around(group.head + short + group.tail));
-      return;
-    }
-    group.text += group.rows === 0 ? text : isCondition ? ` OR ${text}` : `,${text}`;
-    group.rows++;
+    if (kind === "delete") return this.#append(group, keyText(plan, row));
+    const { packetBytesMax } = this.#limits;
+    const text = valuesText(plan, row);
+    if (text.length + group.head.length + group.tail.length <= packetBytesMax - packetBytesSpare) return this.#append(group, text);
+    if (group.rows > 0) this.#close(group);
+    const large = new LargeValues(packetBytesMax);
+    const short = valuesText(plan, row, large);
+    group.statements.push(...large.around(group.head + short + group.tail));
+  }
+
+  /** Null deletes nothing. */
+  deleteWhere(plan: TablePlan, condition: ByteString | null): void {
+    if (condition !== null) this.#append(this.#group("deleteWhere", plan), condition);
   }
 
   statements(): ByteString[] {
@@ -87,13 +78,26 @@ export class StatementGroups {
     return all;
   }
 
+  #append(group: Group, text: ByteString): void {
+    const { kind, plan } = group;
+    const limits = this.#limits;
+    const isAlone = !limits.multipleRows || (plan.overwritesSingly && (kind === "replace" || kind === "update"));
+    const isCondition = kind === "deleteWhere" || (kind === "delete" && !isValueList(plan));
+    const rowsMax = isCondition && plan.indexes.length > 1 ? Math.min(conditionsMax, limits.statementRowsMax) : limits.statementRowsMax;
+    if (group.rows > 0 && (isAlone || group.rows >= rowsMax || group.text.length + text.length > limits.statementBytesMax)) {
+      this.#close(group);
+    }
+    group.text += group.rows === 0 ? text : isCondition ? ` OR ${text}` : `,${text}`;
+    group.rows++;
+  }
+
   #close(group: Group): void {
     group.statements.push(group.head + group.text + group.tail);
     group.text = "";
     group.rows = 0;
   }
 
-  #group(kind: StatementKind, plan: TablePlan, assigned: readonly PlanColumn[] | undefined): Group {
+  #group(kind: GroupKind, plan: TablePlan, assigned?: readonly PlanColumn[]): Group {
     let groups = this.#groups.get(plan);
     if (groups === undefined) {
       groups = [];
@@ -118,7 +122,7 @@ export function upsertTail(assigned: readonly PlanColumn[]): ByteString {
   return ` ON DUPLICATE KEY UPDATE ${assigned.map(({ sqlName }) => `${sqlName}=VALUES(${sqlName})`).join(",")}`;
 }
 
-function frame(kind: StatementKind, plan: TablePlan, assigned: readonly PlanColumn[] = []): { head: ByteString; tail: ByteString } {
+function frame(kind: GroupKind, plan: TablePlan, assigned: readonly PlanColumn[] = []): { head: ByteString; tail: ByteString } {
   switch (kind) {
     case "insert":
       return { head: `INSERT INTO ${plan.target} ${plan.columnList} VALUES `, tail: "" };
@@ -126,8 +130,7 @@ function frame(kind: StatementKind, plan: TablePlan, assigned: readonly PlanColu
       return { head: `REPLACE INTO ${plan.target} ${plan.columnList} VALUES `, tail: "" };
     case "update":
       return { head: `INSERT INTO ${plan.target} ${plan.columnList} VALUES `, tail: upsertTail(assigned) };
-    case "evict":
-    case "clear":
+    case "deleteWhere":
       return { head: `DELETE FROM ${plan.target} WHERE `, tail: "" };
     case "delete": {
       const [first = 0] = plan.key ?? [];
