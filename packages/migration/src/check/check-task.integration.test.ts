@@ -9,7 +9,7 @@ import { createCopyUnit } from "../copy/copy-unit.ts";
 import { logsCascades } from "../copy/source.ts";
 import { endpointOf } from "../endpoint.ts";
 import { saveScope } from "../live/saved-scopes.ts";
-import { checkTask } from "./check-task.ts";
+import { type CheckOptions, checkTask } from "./check-task.ts";
 
 const world = nodeWorld();
 
@@ -424,6 +424,21 @@ describe.each([
     await server.sql("RENAME TABLE shop._ord_gho TO shop._items_new");
     expect((await problemsOf(subtask())).join("\n")).not.toContain("online");
     await server.sql("DROP TABLE shop._items_new");
+  });
+
+  test("an online DDL in progress is only a warning for a task that resumes", async () => {
+    await server.sql("CREATE TABLE shop._ord_gho (id INT PRIMARY KEY)");
+    await target.sql("CREATE DATABASE IF NOT EXISTS dm_meta; CREATE TABLE dm_meta.resumed_syncer_checkpoint SELECT 's' id, 1 is_global");
+    const stateOf = async (change: Partial<SubtaskConfig>, options: CheckOptions = {}) => {
+      const { report } = await checkTask(world, [subtask({ name: "resumed", ...change })], options);
+      return report.results.find(({ name }) => name === "online ddl checker")?.state;
+    };
+    expect(await stateOf({})).toBe("warn");
+    expect(await stateOf({}, { removesMeta: true })).toBe("fail");
+    expect(await stateOf({ sourceId: "added" })).toBe("fail");
+    expect(await stateOf({ mode: "full" })).toBe("fail");
+    await server.sql("DROP TABLE shop._ord_gho");
+    await target.sql("DROP TABLE dm_meta.resumed_syncer_checkpoint");
   });
 
   test("names that differ by case only are 26001, unless case counts", async () => {

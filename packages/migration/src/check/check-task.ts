@@ -40,6 +40,7 @@ import { structureProblems } from "./structure-check.ts";
 import {
   cutoverRisks,
   formerTaskRisks,
+  hasReplicated,
   mergeRisks,
   overlapRisks,
   presentStartRisks,
@@ -125,7 +126,7 @@ async function runChecks(
   const items = [
     ...sources.flatMap((source) => countItems(source, signal)),
     ...targetItems(sources, target, signal),
-    ...sources.flatMap((source) => sourceItems(world, source, target, startTime, signal)),
+    ...sources.flatMap((source) => sourceItems(world, source, target, { startTime, removesMeta }, signal)),
     ...structureItems(world, sources, target, { removesMeta, started, stopped, startTime }, signal),
     ...importModeItems(subtasks),
   ].filter(({ item }) => !first.ignoreCheckingItems.includes(item));
@@ -239,7 +240,13 @@ function targetItems(sources: readonly Source[], target: Connection, signal: Abo
   return items;
 }
 
-function sourceItems(world: World, source: Source, target: Connection, startTime: string, signal: AbortSignal): Item[] {
+function sourceItems(
+  world: World,
+  source: Source,
+  target: Connection,
+  { startTime, removesMeta }: Required<Pick<CheckOptions, "startTime" | "removesMeta">>,
+  signal: AbortSignal,
+): Item[] {
   const { subtask, connection, grants } = source;
   const address = addressOf(source);
   const items: Item[] = [];
@@ -341,10 +348,12 @@ function sourceItems(world: World, source: Source, target: Connection, startTime
       "online ddl checker",
       "check that no online DDL is in progress",
       "Wait until gh-ost or pt-online-schema-change is done. If the table is your own, set `online-ddl: false`.",
-      () =>
-        source.shadowTables.length === 0
-          ? []
-          : fail(`a gh-ost or pt-online-schema-change run is in progress: ${source.shadowTables.join(", ")}`),
+      async () => {
+        if (source.shadowTables.length === 0) return [];
+        const found = `a gh-ost or pt-online-schema-change run is in progress: ${source.shadowTables.join(", ")}`;
+        const resumes = doesSync(subtask) && !removesMeta && startTime === "" && (await hasReplicated(subtask, target, signal));
+        return resumes ? warn(`${found}; the task follows it, or stops at the swap (36046) if the run began before the task`) : fail(found);
+      },
     );
   }
   if (doesSync(subtask)) {

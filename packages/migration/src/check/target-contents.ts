@@ -158,6 +158,12 @@ export async function presentStartRisks(origin: Source, target: Connection, sign
   return [];
 }
 
+/** Whether replication has stored a position for this source. */
+export async function hasReplicated(subtask: SubtaskConfig, target: Connection, signal: AbortSignal): Promise<boolean> {
+  const rows = `${metaName(subtask, "syncer_checkpoint")} WHERE id = ${quoteText(subtask.sourceId)} AND is_global = 1`;
+  return (await hasRowsIfTold(target, rows, signal)) === true;
+}
+
 /** What the records of an earlier copy keep the task from copying. */
 export async function earlierCopyRisks(origin: Source, target: Connection, signal: AbortSignal): Promise<CodedError[]> {
   const { subtask, connection } = origin;
