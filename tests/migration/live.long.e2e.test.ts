@@ -103,6 +103,7 @@ describe.each([
     );
     await update("a", "b");
     await expect.poll(() => live.why("undo_it"), patience).toMatch(/Running.*added tables failed/s);
+    expect(await live.dmctl("query-status", "undo_it")).toMatch(/"warnings".*1644/s);
     for (const column of ["x", "y"]) {
       await update("a");
       await from.query(`ALTER TABLE undo_it.b ADD ${column} INT FIRST; DELETE FROM undo_it.b WHERE id = 1`);

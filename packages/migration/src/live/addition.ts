@@ -6,7 +6,7 @@
  *
  * Each side has its own checkpoint and fence, so a crash before that transaction resumes both, and one after it needs nothing.
  */
-import { TaskGroup, type World } from "@skein/base";
+import { type CodedError, TaskGroup, type World } from "@skein/base";
 import { currentPosition, type Position } from "@skein/mysql";
 import type { SubtaskConfig } from "../config/subtask-config.ts";
 import { createCopyUnit } from "../copy/copy-unit.ts";
@@ -59,7 +59,7 @@ export class Addition {
   readonly #addedConfig: SubtaskConfig;
   #unit: Unit | null = null;
   #isAhead = false;
-  #failure: string | null = null;
+  #failure: CodedError | null = null;
   #isRetrying = false;
 
   constructor(options: ReplicationOptions, runner: UnitRunner, former: readonly SavedScope[]) {
@@ -93,17 +93,18 @@ export class Addition {
     if (load !== null) what += `: ${load.finishedRows} of about ${load.totalRows} rows`;
     if (status?.kind === "Sync") what = `added tables are catching up, ${status.sync.secondsBehindMaster} s behind`;
     if (this.#isAhead) what = "added tables are waiting for the others to reach their position";
-    if (this.#isRetrying) what += `; the previous attempt failed: ${this.#failure}`;
+    if (this.#isRetrying) what += `; the previous attempt failed: ${this.#failure?.message}`;
     const blocker =
       this.#failure === null || this.#isRetrying
         ? { what, nextStep: "Wait. The other tables continue to replicate." }
         : {
-            what: `added tables failed: ${this.#failure}`,
+            what: `added tables failed: ${this.#failure.message}`,
             nextStep: "Fix the cause, or remove them with `dmctl update-task`. The worker retries.",
           };
     return {
       ...sync,
       synced: false,
+      warnings: [...(this.#failure === null ? [] : [this.#failure]), ...(sync.warnings ?? [])],
       blocker: sync.blocker ?? blocker,
       etaSeconds: load?.etaSeconds ?? null,
       addedTables: load?.tables ?? [],
@@ -136,8 +137,10 @@ export class Addition {
         return result;
       } catch (error) {
         if (signal.aborted || this.#runner.isStopping || count === failureCountMax || dmErrors.fenced.is(error)) throw error;
-        [this.#failure, this.#isRetrying] = [asCodedError(error).message, false];
-        await this.#options.world.clock.sleep(retryMs, signal);
+        [this.#failure, this.#isRetrying] = [asCodedError(error), false];
+        const { world, config } = this.#options;
+        world.log.warn("added tables failed", { task: config.name, source: config.sourceId, count, error: this.#failure });
+        await world.clock.sleep(retryMs, signal);
         this.#isRetrying = true;
       }
     }

@@ -4,6 +4,7 @@ import { expect, test } from "vitest";
 import { testSubtask } from "../testing/subtask.ts";
 import { settleScope } from "./changed-scope.ts";
 import { splitTables } from "./core/scopes.ts";
+import { addedId } from "./saved-scopes.ts";
 import { connect } from "./servers.ts";
 import { surveyAdded } from "./survey.ts";
 
@@ -46,6 +47,14 @@ test("a table that comes into a stopped task is added if it is empty in the targ
   for (const _ of ["first", "again"]) expect(await startWith("a", "b")).toEqual({ isAdding: true, codes: [] });
   mode = "incremental";
   await expect(startWith("a", "b")).rejects.toMatchObject({ code: 36181 });
+
+  await server.sql(
+    `INSERT e.b VALUES (1); CREATE TABLE dm_meta.edit_copy_table SELECT '${addedId([], task)}' id, 'd' cp_schema, 'b' cp_table`,
+  );
+  const withoutB = { ...task, blockAllowList: { ...task.blockAllowList, ignoreTables: [{ schema: "d", table: "b" }] } };
+  const second = surveyAdded({ source: connection, target: connection, config: task, signal }, splitTables([withoutB], task));
+  await expect(second, "its rows are from an unfinished addition").rejects.toThrow(/38151.*still adding it/s);
+  await server.sql("TRUNCATE e.b; DROP TABLE dm_meta.edit_copy_table");
 
   await server.sql("TRUNCATE dm_meta.edit_used_scope; TRUNCATE dm_meta.edit_former_scope; CREATE DATABASE fresh");
   const withSchemas = (...doDbs: string[]) =>

@@ -47,17 +47,26 @@ export async function recordedTables({ target, config, signal }: Servers) {
   return rows.map(([id = "", schema = "", table = ""]) => ({ id, schema, table }));
 }
 
+const finishFirst =
+  "The previous change of the task is still adding it. Please keep that file until `synced` is true, and then make this change. Or remove its rows from the target.";
+
 /** The added tables; `isShared` if a kept table has the same target. Throws 38151 and 38152. */
 export async function surveyAdded(servers: Servers, split: Split): Promise<(RoutedTable & { readonly isShared: boolean })[]> {
   await refuseCascades(servers, split);
   const keptTargets = new Set((await tablesOf(servers, split.kept)).map(({ to }) => to));
   const added = (await tablesOf(servers, split.added)).map((table) => ({ ...table, isShared: keptTargets.has(table.to) }));
-  const migratedBefore = new Set((await recordedTables(servers)).map(({ schema, table }) => quoteTable(schema, table)));
+  const records = await recordedTables(servers);
+  const namesOf = (some: typeof records) => new Set(some.map(({ schema, table }) => quoteTable(schema, table)));
+  const migratedBefore = namesOf(records);
+  const prefix = addedIdPrefix(servers.config);
+  const unfinished = namesOf(records.filter(({ id }) => id.startsWith(prefix) && id !== prefix));
   for (const { from, to, route, isShared } of added) {
     if (!(await hasRows(servers.target, to, servers.signal))) continue;
     // A copy never removes rows, so those that are there must be known to belong to other tables.
     const areOfOthers = !migratedBefore.has(from) && (isShared || (await hasOtherSource(servers, route)));
-    if (!areOfOthers) throw dmErrors.addedTableHasRows([from, to]);
+    if (areOfOthers) continue;
+    const error = dmErrors.addedTableHasRows([from, to]);
+    throw unfinished.has(from) ? error.with({ workaround: finishFirst }) : error;
   }
   return added;
 }
