@@ -155,6 +155,7 @@ export {
   type TrackerSnapshot,
 } from "./ddl/core/schema-tracker.ts";
 export {
+  mapSpellings,
   mapTables,
   type QualifiedName,
   splitStatement,

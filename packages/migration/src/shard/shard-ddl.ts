@@ -10,7 +10,6 @@ import { isCodedError } from "@skein/base";
 import {
   type DdlStatement,
   formatPosition,
-  lowerName,
   mapTables,
   outlineStatement,
   type Position,
@@ -132,12 +131,10 @@ export class ShardDdl {
   }
 
   #parts(sql?: string): Part[] {
-    const { online, lowerCaseTableNames } = this.#options;
+    const { online } = this.#options;
     const { event, parse } = this.#logged;
     return parse(sql).flatMap((written) => {
-      const qualified = withDefaultSchema(written, event.schema);
-      const lower = (schema: string, name: string) => ({ schema: lowerName(schema), name: lowerName(name) });
-      const statement = lowerCaseTableNames === 1 ? mapTables(qualified, lower) : qualified;
+      const statement = withDefaultSchema(written, event.schema);
       const renames = statementRenames(statement).map(({ from, to }) => ({ from: refOf(from), to: refOf(to) }));
       if (renames.some(({ from }) => online?.isToolTable(from.schema, from.table))) online?.checkSwap(renames, excerpt(event.sql));
       return partsOf(statement);

@@ -413,7 +413,8 @@ test("a source that stores names in lower case: statements as people type them",
   try {
     await synced(running, config);
     await source.sql(`CREATE DATABASE S; USE S; CREATE TABLE Orders (Id INT PRIMARY KEY); INSERT INTO orders VALUES (1), (2); TRUNCATE TABLE S.ORDERS;
-      INSERT INTO Orders VALUES (3); ALTER TABLE Orders ADD v INT, RENAME TO \`Done\`; CREATE TABLE X LIKE Done; DROP TABLE x; INSERT INTO DONE VALUES (4, 4)`);
+      INSERT INTO Orders VALUES (3); ALTER TABLE Orders ADD v INT, RENAME TO \`Done\`; CREATE TABLE X LIKE Done; DROP TABLE x; INSERT INTO DONE VALUES (4, 4);
+      ALTER TABLE S.done ADD w INT AS (DONE.v + 1); CREATE INDEX i ON S.done (v); CREATE TABLE s.S (id INT); INSERT s VALUES (1); DROP TABLE s.S`);
     await synced(running, config);
     expect(await expectSameStructures(source, target, "s")).toBe(2);
   } finally {
@@ -471,4 +472,20 @@ test.each([
   ];
   await catchUp({ ...config, blockAllowList: { ...emptyTableFilter, doTables } });
   expect(await target.sql(`SELECT * FROM d.${stored}`)).toEqual([{ id: "2", v: "3" }]);
+});
+
+test.each([
+  ["MariaDB", startMariadb],
+  ["MySQL", startMysql],
+])("case-sensitive filters get the names that %s stores, however a statement spells them", async (_, startServer) => {
+  await using source = await startServer(world, { settings: { "lower-case-table-names": "1" } });
+  await using target = await startServer(world);
+  const config = await prepare(source, target, {
+    copied: "CREATE TABLE Audit (id INT PRIMARY KEY, v INT); INSERT Audit VALUES (1, 2)",
+    logged: "ALTER TABLE Audit DROP v; TRUNCATE Audit; TRUNCATE D.audit; DROP TABLE D.AUDIT",
+  });
+  const events = ["truncate table", "drop table", "drop column"];
+  const filters = [{ schemaPattern: "d", tablePattern: "audit", events, sqlPatterns: [], action: "Ignore" as const }];
+  await catchUp({ ...config, caseSensitive: true, filters });
+  expect(await target.sql("SELECT * FROM d.audit")).toEqual([{ id: "1", v: "2" }]);
 });

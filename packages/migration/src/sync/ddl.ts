@@ -16,6 +16,7 @@ import { type DdlWay, ddlWay } from "./core/ddl-way.ts";
 import { excerpt } from "./core/excerpt.ts";
 import { isIgnored, judgeSequences } from "./core/judge-statement.ts";
 import type { EventPlace } from "./core/log-order.ts";
+import { parseAsServer } from "./core/logged-statement.ts";
 import type { Operator } from "./core/operators.ts";
 import { type Rename, renamesOf } from "./core/rename-evidence.ts";
 import { encodingDifference, modeDifference } from "./core/session-differences.ts";
@@ -31,7 +32,7 @@ import { followReplacedIndexes } from "./follow-indexes.ts";
 import { correctGeneratedCreate } from "./generated-create.ts";
 import { warnOfLastingDoubts } from "./lasting-doubts.ts";
 import { dropLaterKeys, restoreLaterKeys } from "./later-keys.ts";
-import { LoggedDdl, parseOwn } from "./logged-ddl.ts";
+import { LoggedDdl } from "./logged-ddl.ts";
 import { noteAlteredTables } from "./note-altered.ts";
 import { OtherSpellings } from "./other-spellings.ts";
 import { hasOtherNames, ReadBack } from "./read-back.ts";
@@ -171,7 +172,7 @@ export class DdlHandler {
         place,
         outline,
         signal,
-        parse: (sql) => (sql === undefined ? logged.statements() : parseOwn(this.#options, sql)),
+        parse: (sql) => (sql === undefined ? logged.statements() : parseAsServer(sql, this.#options)),
         watchTools: async () => (outline === null ? nothingDone : await this.#watchTools(outline, logged, sharded, signal)),
         replicate: () => this.#instructed(logged, place.start, sharded, signal),
       },
@@ -186,7 +187,7 @@ export class DdlHandler {
     const told = operators.meet(start);
     const outcomes: DdlOutcome[] = [];
     const carryOut = (operator: Operator) => {
-      const statements = parseOwn(this.#options, operator.sqls.join(";\n"));
+      const statements = parseAsServer(operator.sqls.join(";\n"), this.#options);
       return this.#steps.instructed(operator.kind, event, signal, () =>
         operator.kind === "inject"
           ? this.#forOperator.run(statements, event, signal)

@@ -1,14 +1,6 @@
 /** A statement of the binlog, read at most once. The parser knows less than the server, so it runs only for those who ask. */
 import { isCodedError } from "@skein/base";
-import {
-  type DdlStatement,
-  parseStatements,
-  type QueryEvent,
-  type StatementOutline,
-  splitStatement,
-  statementTables,
-  type TableName,
-} from "@skein/mysql";
+import { type DdlStatement, type QueryEvent, type StatementOutline, splitStatement, statementTables, type TableName } from "@skein/mysql";
 import { isSystemSchema } from "../filter/core/table-filter.ts";
 import { filterClauses, judgeSequences, judgeStatement } from "./core/judge-statement.ts";
 import { outlineEvent, parseEvent, sqlModeOf } from "./core/logged-statement.ts";
@@ -92,9 +84,4 @@ export function isLetPass(options: LoggedDdlOptions, statement: DdlStatement, ev
 /** What the event filter leaves of the statements, by table and clause. */
 export function passingParts(options: LoggedDdlOptions, statements: readonly DdlStatement[], event: QueryEvent): DdlStatement[] {
   return statements.flatMap(splitStatement).flatMap((part) => filterClauses(options, part, event).passing ?? []);
-}
-
-/** An operator's statements, or those saved for a tool: no logged session applies to them. */
-export function parseOwn({ flavor, sourceVersion }: Pick<DdlHandlerOptions, "flavor" | "sourceVersion">, sql: string): DdlStatement[] {
-  return parseStatements(sql, { flavor, version: sourceVersion, sqlMode: "" });
 }

@@ -3,8 +3,8 @@
  * current ones. The binlog is read ahead once, on demand.
  */
 import { isCodedError } from "@skein/base";
-import { comparePositions, type DdlStatement, type Position, type QueryEvent } from "@skein/mysql";
-import { type LoggingServer, parseEvent, withStoredNames } from "./core/logged-statement.ts";
+import { comparePositions, type DdlStatement, type Position, type QueryEvent, withDefaultSchema } from "@skein/mysql";
+import { type LoggingServer, parseEvent } from "./core/logged-statement.ts";
 import type { LogHistory } from "./log-history.ts";
 
 export interface PendingAltersOptions extends LoggingServer {
@@ -59,7 +59,7 @@ export class PendingAlters {
     try {
       return parseEvent(event, this.#options)
         .filter((statement) => !statement.kind.startsWith("createTable") || "orReplace" in statement)
-        .map((statement) => withStoredNames(statement, event.schema, this.#options));
+        .map((statement) => withDefaultSchema(statement, event.schema));
     } catch (error) {
       // It may concern a table that is not migrated. If not, replication deals with it when it gets there.
       if (isCodedError(error)) return [];

@@ -20,6 +20,7 @@ import {
   type TableDefinition,
   type TableName,
   type TrackedChange,
+  withDefaultSchema,
   withRenameApart,
 } from "@skein/mysql";
 import { collationRisks, newCollations } from "../check/core/collation-risks.ts";
@@ -34,7 +35,7 @@ import { type SessionDefaults, sessionFacts } from "./core/ddl-session.ts";
 import { excerpt } from "./core/excerpt.ts";
 import { withFinalDefaults } from "./core/final-defaults.ts";
 import { filterClauses, isIgnored, judgeStatement } from "./core/judge-statement.ts";
-import { withStoredNames } from "./core/logged-statement.ts";
+import { parseAsServer } from "./core/logged-statement.ts";
 import { withKnownKeyNames } from "./core/tool-key-names.ts";
 import type { PlaceName } from "./core/written-statement.ts";
 import { type DdlHandlerOptions, type DdlOutcome, merge, nothingDone } from "./ddl-options.ts";
@@ -42,7 +43,7 @@ import type { DdlSteps } from "./ddl-steps.ts";
 import { executeRebuilt } from "./execute-rebuilt.ts";
 import { warnOfKeptRows, warnOfReusedNames } from "./filtered-rows.ts";
 import { warnOfMisreadDefaults } from "./lasting-doubts.ts";
-import { isLetPass, parseOwn } from "./logged-ddl.ts";
+import { isLetPass } from "./logged-ddl.ts";
 import { onlineStatement } from "./online-store.ts";
 import { printRebuilt, setsCharset } from "./print-rebuilt.ts";
 import { refuseDifferentValues, refuseKeyPartitions, refuseRoutedUnion, refuseShiftedTimes } from "./refused-alters.ts";
@@ -78,7 +79,7 @@ export class RebuiltDdl {
     for (const statement of statements) {
       if (statement.kind === "other") continue;
       this.#options.steps.noteStatement(statement);
-      const whole = withStoredNames(statement, event.schema, this.#options);
+      const whole = withDefaultSchema(statement, event.schema);
       checkSwap(this.#options, whole, event);
       for (const single of await this.#split(whole, event, signal)) outcomes.push(await this.#single(single, event, signal));
     }
@@ -88,7 +89,7 @@ export class RebuiltDdl {
   /** An ALTER that an operator skips still decides how later rows are logged. One that renames leaves them their names in the target. */
   async skip(statements: readonly DdlStatement[], event: QueryEvent, signal: AbortSignal): Promise<DdlOutcome> {
     const { tables, online } = this.#options;
-    const [alter] = statements.map((statement) => withStoredNames(statement, event.schema, this.#options));
+    const [alter] = statements.map((statement) => withDefaultSchema(statement, event.schema));
     if (alter !== undefined && statementRenames(alter).length > 0) return this.#outdateRenamed(alter, event);
     if (alter?.kind !== "alterTable") return nothingDone;
     if (alter.changes.some((clause) => clause.kind !== "dropColumn" && retiredBy(clause).length > 0)) return nothingDone;
@@ -108,7 +109,7 @@ export class RebuiltDdl {
     const { tracker } = this.#options;
     const outcome = await this.run(instead, event, signal);
     const altered = outcome.changes.filter((change) => change.kind === "tableAltered");
-    const [alter] = own.map((statement) => withStoredNames(statement, event.schema, this.#options));
+    const [alter] = own.map((statement) => withDefaultSchema(statement, event.schema));
     if (alter?.kind !== "alterTable" || statementRenames(alter).length > 0) return outcome;
     const before = altered.find(({ table }) => table.schema === alter.table.schema && table.name === alter.table.name)?.before;
     const replaced = before && tracker.table(before.schema, before.name);
@@ -183,8 +184,8 @@ export class RebuiltDdl {
         const copying = await withToolSession(this.#options, online, event, signal);
         const outcomes: DdlOutcome[] = [];
         for (const ddl of online.ddls) {
-          for (const saved of parseOwn(this.#options, ddl)) {
-            const real = mapTables(withStoredNames(saved, online.record.ghostSchema, this.#options), (schema, table) =>
+          for (const saved of parseAsServer(ddl, this.#options)) {
+            const real = mapTables(withDefaultSchema(saved, online.record.ghostSchema), (schema, table) =>
               schema === online.record.ghostSchema && table === online.record.ghostTable
                 ? { schema: online.realSchema, name: online.realTable }
                 : { schema, name: table },

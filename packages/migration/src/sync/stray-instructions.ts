@@ -1,16 +1,23 @@
 /** An operator's statements pass the block-allow list like logged ones: one with a wrong name would be skipped, and a rename would drop. */
-import { type Position, type QueryEvent, quoteIdentifier, quoteTable, statementSchema, statementTables } from "@skein/mysql";
+import {
+  type Position,
+  type QueryEvent,
+  quoteIdentifier,
+  quoteTable,
+  statementSchema,
+  statementTables,
+  withDefaultSchema,
+} from "@skein/mysql";
 import { dmErrors } from "../errors.ts";
 import { excerpt } from "./core/excerpt.ts";
-import { withStoredNames } from "./core/logged-statement.ts";
+import { parseAsServer } from "./core/logged-statement.ts";
 import type { DdlHandlerOptions } from "./ddl-options.ts";
-import { parseOwn } from "./logged-ddl.ts";
 
 /** Throws 36061 if a statement that an operator has given for this position names something that the task does not migrate. */
 export function refuseStrayInstructions(options: DdlHandlerOptions, start: Position, event: QueryEvent): void {
   const { operators, filter, online } = options;
-  for (const written of operators.at(start).flatMap(({ sqls }) => parseOwn(options, sqls.join(";\n")))) {
-    const statement = withStoredNames(written, event.schema, options);
+  for (const written of operators.at(start).flatMap(({ sqls }) => parseAsServer(sqls.join(";\n"), options))) {
+    const statement = withDefaultSchema(written, event.schema);
     const database = statementSchema(statement);
     const tables = statementTables(statement).map(({ schema = event.schema, name }) => ({ schema, name }));
     const strays = tables

@@ -13,10 +13,10 @@ import {
 import type { OnlineDdlAction, OnlineDdlRecord } from "../filter/core/online-ddl.ts";
 import { bytesOf } from "../target/core/meta-tables.ts";
 import { excerpt } from "./core/excerpt.ts";
+import { parseAsServer } from "./core/logged-statement.ts";
 import type { PlaceName } from "./core/written-statement.ts";
 import { type DdlHandlerOptions } from "./ddl-options.ts";
 import { refuseAlterOfFilteredRows, strictForKeptRows } from "./filtered-rows.ts";
-import { parseOwn } from "./logged-ddl.ts";
 import { refuseOwnValues } from "./refused-alters.ts";
 import { readNewSession, readServerDefaults } from "./server-defaults.ts";
 import { refuseSharedAlter, warnOfPresentColumns } from "./shared-tables.ts";
@@ -52,7 +52,7 @@ export async function withToolSession(
     const collation = ids.get(name);
     return collation === undefined ? [] : { charset, collation };
   });
-  const statements = () => ddls.flatMap((sql) => parseOwn(options, sql));
+  const statements = () => ddls.flatMap((sql) => parseAsServer(sql, options));
   return {
     ...(await strictForKeptRows(options, { schema: realSchema, name: realTable }, statements, swap, signal)),
     timeZone: swap.timeZone ?? timeZone,
@@ -74,9 +74,9 @@ export async function checkTool(
   for (const sql of isDue ? ddls : []) {
     const outline = outlineStatement(sql, { flavor });
     if (outline !== null) await refuseOwnValues(options, outline, table, signal);
-    await refuseSharedAlter(options, table, parseOwn(options, sql), { ...event, sql }, signal);
+    await refuseSharedAlter(options, table, parseAsServer(sql, options), { ...event, sql }, signal);
   }
-  const statements = ddls.flatMap((sql) => parseOwn(options, sql));
+  const statements = ddls.flatMap((sql) => parseAsServer(sql, options));
   await refuseAlterOfFilteredRows(options, table, () => statements, event, signal);
   if (isDue && !options.steps.isRepeat) await warnOfPresentColumns(options, table, statements, event, signal);
   await checkToolValues(options, { table, shadow: { schema: ghostSchema, name: ghostTable }, statements }, event, signal);

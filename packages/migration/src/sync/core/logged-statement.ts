@@ -2,13 +2,12 @@
 import {
   type DdlStatement,
   lowerName,
-  mapTables,
+  mapSpellings,
   outlineStatement,
   parseStatements,
   type QueryEvent,
   type StatementOutline,
   sqlModeNames,
-  withDefaultSchema,
 } from "@skein/mysql";
 
 export interface LoggingServer {
@@ -23,7 +22,8 @@ export const sqlModeOf = ({ sqlMode }: QueryEvent, flavor: LoggingServer["flavor
 
 /** With the names as the server stores them. */
 export function outlineEvent(event: QueryEvent, server: LoggingServer): StatementOutline | null {
-  const outline = outlineStatement(event.sql, dialectOf(event, server));
+  const { flavor, sourceVersion: version } = server;
+  const outline = outlineStatement(event.sql, { flavor, version, sqlMode: sqlModeOf(event, flavor) });
   if (outline === null || server.lowerCaseTableNames !== 1) return outline;
   const names = outline.names.map((each) => ({
     ...each,
@@ -33,21 +33,14 @@ export function outlineEvent(event: QueryEvent, server: LoggingServer): Statemen
   return { ...outline, names };
 }
 
-/** With every name qualified, and spelled as the server stores it. */
-export function withStoredNames(statement: DdlStatement, defaultSchema: string, server: LoggingServer): DdlStatement {
-  const qualified = withDefaultSchema(statement, defaultSchema);
-  if (server.lowerCaseTableNames !== 1) return qualified;
-  return mapTables(qualified, (schema, name) => ({ schema: lowerName(schema), name: lowerName(name) }));
+/** With the names as the server stores them. Throws if the text does not parse. */
+export function parseAsServer(sql: string, server: LoggingServer, sqlMode = ""): DdlStatement[] {
+  const statements = parseStatements(sql, { flavor: server.flavor, version: server.sourceVersion, sqlMode });
+  return server.lowerCaseTableNames === 1 ? statements.map((statement) => mapSpellings(statement, lowerName)) : statements;
 }
 
-/** Throws if the text does not parse. Skips SET STATEMENT … FOR: the event's session already has its settings. */
+/** Skips SET STATEMENT … FOR: the event's session already has its settings. */
 export function parseEvent(event: QueryEvent, server: LoggingServer, outline = outlineEvent(event, server)): DdlStatement[] {
   const start = outline === null || outline.variables.length === 0 ? 0 : outline.bodyStart;
-  return parseStatements(event.sql.slice(start), dialectOf(event, server));
+  return parseAsServer(event.sql.slice(start), server, sqlModeOf(event, server.flavor));
 }
-
-const dialectOf = (event: QueryEvent, { flavor, sourceVersion }: LoggingServer) => ({
-  flavor,
-  version: sourceVersion,
-  sqlMode: sqlModeOf(event, flavor),
-});

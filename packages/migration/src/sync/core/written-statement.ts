@@ -63,13 +63,13 @@ export function writtenStatement(
   const schema = defaultSchema === "" ? "" : routes.schema(defaultSchema);
   const routed = (name: NameInText) => routes.table(schemaOfName(name, outline, defaultSchema), name.name);
   // A source that stores names in lower case accepts any case. The target may not.
-  const isAsStored = (name: NameInText) => sql.slice(name.start, name.end).includes(name.name === "" ? (name.schema ?? "") : name.name);
+  const isAsStored = ({ start, end, schema = "", name }: NameInText) => withoutSigns(sql.slice(start, end)) === withoutSigns(schema + name);
   const rename = (name: NameInText): string | null => {
     if (name.name === "") {
       const to = routes.schema(name.schema as string);
       return to === name.schema && isAsStored(name) ? null : quoteIdentifier(to);
     }
-    if (name.role === "qualifier") return qualifier(name, subjects, defaultSchema, routes);
+    if (name.role === "qualifier") return qualifier(name, subjects, defaultSchema, routes, isAsStored(name));
     const to = routed(name);
     // An unqualified parent resolves to the schema of its child, not the session's.
     const own = name.role === "referenced" && subjects[0] !== undefined ? routed(subjects[0]).schema : schema;
@@ -105,18 +105,26 @@ export function writtenStatement(
   return { text, isAsLogged: text === logged, schema: needsSchema ? schema : "" };
 }
 
+const withoutSigns = (name: string): string => name.replace(/[`"[\].\s]/g, "");
+
 /** NO_DIR_IN_CREATE is not enough: in strict mode, MariaDB makes an error of its warning. Blanks keep the outline's offsets valid. */
 function withoutDirectories(sql: string, { directories }: StatementOutline): string {
   return directories.reduce((text, { start, end }) => text.slice(0, start) + " ".repeat(end - start) + text.slice(end), sql);
 }
 
 /** `t.` or `s.t.` before a column of the table itself. */
-function qualifier(name: NameInText, subjects: readonly NameInText[], defaultSchema: string, routes: NameRoutes): string | null {
+function qualifier(
+  name: NameInText,
+  subjects: readonly NameInText[],
+  defaultSchema: string,
+  routes: NameRoutes,
+  isAsStored: boolean,
+): string | null {
   const own = subjects.find((subject) => subject.name.toLowerCase() === name.name.toLowerCase());
   if (own === undefined) return null;
   const to = routes.table(own.schema ?? defaultSchema, own.name);
   if (name.schema !== undefined) return quoteTable(to.schema, to.name);
-  return to.name === own.name ? null : quoteIdentifier(to.name);
+  return to.name === own.name && isAsStored ? null : quoteIdentifier(to.name);
 }
 
 /** Functions whose result depends on the server or the session. */

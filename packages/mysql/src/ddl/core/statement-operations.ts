@@ -94,6 +94,13 @@ export function mapTables(statement: DdlStatement, map: (schema: string, table: 
   return withTables(statement, (table) => (table.schema === undefined ? table : map(table.schema, table.name)));
 }
 
+/** Respells the names of all schemas and tables, qualified or not. */
+export function mapSpellings(statement: DdlStatement, spell: (name: string) => string): DdlStatement {
+  if (statement.kind === "createDatabase" || statement.kind === "dropDatabase" || statement.kind === "alterDatabase")
+    return statement.name === undefined ? statement : { ...statement, name: spell(statement.name) };
+  return withTables(statement, ({ schema, name }) => ({ ...(schema === undefined ? {} : { schema: spell(schema) }), name: spell(name) }));
+}
+
 /** The tables that a statement creates, changes or drops, in order; tables that it only refers to (LIKE, foreign keys) are left out. */
 export function statementTables(statement: DdlStatement): readonly TableName[] {
   switch (statement.kind) {
