@@ -4,6 +4,7 @@ import { type Connection, canonicalCollation, type DdlDialect, mapCollation, quo
 import { dmErrors } from "../errors.ts";
 import type { TableSelection } from "../filter/core/table-selection.ts";
 import type { NameFolding } from "../sync/server-defaults.ts";
+import { defaultMetaSchema, metaCollation } from "../target/core/meta-tables.ts";
 
 type Server = Pick<Connection, "query" | "flavor" | "isTiDB">;
 /** For a connection that returns bytes. */
@@ -17,15 +18,15 @@ export interface RoutedSchema {
   readonly dialect: DdlDialect;
 }
 
+/** A `meta-schema` with any other name than the default may be one of the application's. */
 export async function readRoutedSchemas(
   source: Server,
   { filter, router }: TableSelection,
-  metaSchema: string,
   signal: AbortSignal,
   decode?: Decode,
 ): Promise<RoutedSchema[]> {
   return (await readCollations(source, signal, decode))
-    .filter(({ name }) => name !== metaSchema && filter.schemaAllowed(name))
+    .filter(({ name }) => name !== defaultMetaSchema && filter.schemaAllowed(name))
     .flatMap((schema) => [...new Set(router.schemasOf(schema.name))].map((to) => ({ ...schema, to, dialect: dialectOf(source) })));
 }
 
@@ -33,13 +34,17 @@ export async function readRoutedSchemas(
 export async function schemaRisks(
   target: Server,
   schemas: readonly RoutedSchema[],
+  metaSchema: string,
   fold: NameFolding,
   signal: AbortSignal,
   decode?: Decode,
 ): Promise<CodedError[]> {
   const origins = Map.groupBy(schemas, ({ to }) => fold(to));
   const known = await knownCollations(target, signal);
-  return (await readCollations(target, signal, decode)).flatMap(({ name, collation }) => {
+  const present = await readCollations(target, signal, decode);
+  // It is created before the source's schemas are.
+  if (!present.some(({ name }) => fold(name) === fold(metaSchema))) present.push({ name: metaSchema, collation: metaCollation });
+  return present.flatMap(({ name, collation }) => {
     const [own, ...others] = origins.get(fold(name)) ?? [];
     if (own === undefined || others.length > 0) return [];
     const wanted = mapCollation(own.collation, dialectOf(target), known).name;

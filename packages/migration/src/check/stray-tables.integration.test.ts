@@ -2,7 +2,7 @@ import { startMariadb } from "@skein/servers";
 import { expect, test } from "vitest";
 import { saveScope } from "../live/saved-scopes.ts";
 import { connect } from "../live/servers.ts";
-import { catchUp, prepare } from "../sync/testing/history.ts";
+import { catchUp, copyWith, prepare, warningsOf } from "../sync/testing/history.ts";
 import { never, world } from "../sync/testing/running-unit.ts";
 import { testSubtask } from "../testing/subtask.ts";
 import { checkTask } from "./check-task.ts";
@@ -20,6 +20,21 @@ test("the prechecks of a copy name the tables of the task that only the target h
   const routes = [{ schemaPattern: "e", tablePattern: "", targetSchema: "renamed", targetTable: "", ...noExtracts }];
   const { text } = await checkTask(world, [testSubtask(source, target, { mode: "all", blockAllowList, routes })]);
   expect(text).toMatch(/26140.*only the target has `d`.`old`, `renamed`.`gone`, which/);
+});
+
+test("a migrated database that is also the meta-schema is checked like any other", async () => {
+  await using source = await startMariadb(world);
+  await using target = await startMariadb(world);
+  await source.sql("CREATE DATABASE d CHARSET latin1; CREATE TABLE d.t (id INT PRIMARY KEY)");
+  const config = testSubtask(source, target, { mode: "full", metaSchema: "d" });
+  const collation = /26121.*`d` has the default collation latin1_swedish_ci in the source and utf8mb4_bin/;
+  expect((await checkTask(world, [config])).text).toMatch(collation);
+  await copyWith(config);
+  expect(await warningsOf({ ...config, mode: "incremental" })).toMatchObject([{ code: 26121 }]);
+  await target.sql("CREATE TABLE d.old (id INT)");
+  const { text } = await checkTask(world, [config], { removesMeta: true });
+  expect(text).toMatch(collation);
+  expect(text).toMatch(/26140.*only the target has `d`.`old`, which/);
 });
 
 test.each(["an update", "a restart"])("those of %s name only the ones that it brings into the task", async (way) => {

@@ -8,6 +8,7 @@ import { routedTables, selectionOf, type TableSelection } from "../filter/core/t
 import { loadScopes } from "../live/saved-scopes.ts";
 import { rowsIfThere } from "../live/servers.ts";
 import type { NameFolding } from "../sync/server-defaults.ts";
+import { metaTableSuffixes } from "../target/core/meta-tables.ts";
 import { readRoutedSchemas } from "./schema-defaults.ts";
 import type { Source } from "./source-facts.ts";
 
@@ -28,14 +29,17 @@ export async function strayTableRisks(
   const written = new Set(sources.flatMap(routedTables).map(({ route }) => keyOf(route)));
   const sql = "SELECT TABLE_SCHEMA, TABLE_NAME FROM information_schema.TABLES WHERE TABLE_TYPE IN ('BASE TABLE', 'SYSTEM VERSIONED')";
   const all = ((await rowsIfThere(target, sql, signal)) ?? []).map(([schema = "", table = ""]) => ({ schema, table }));
-  const unwritten = all.filter((place) => !written.has(keyOf(place)));
+  const metaSchemas = new Set(sources.map(({ subtask }) => fold(subtask.metaSchema)));
+  const isMeta = ({ schema, table }: (typeof all)[number]) =>
+    metaSchemas.has(fold(schema)) && metaTableSuffixes.some((suffix) => table.endsWith(`_${suffix}`));
+  const unwritten = all.filter((place) => !written.has(keyOf(place)) && !isMeta(place));
   const bySchema = Map.groupBy(unwritten, ({ schema }) => fold(schema));
   const stray = new Set<string>();
   for (const { subtask, connection } of sources) {
     const selection = selectionOf(subtask);
     const replaced = former?.filter(({ sourceId }) => sourceId === subtask.sourceId);
     const before = replaced && [...replaced, ...(await loadScopes(target, subtask, "used_scope", signal))].map(selectionOf);
-    for (const { name, to } of await readRoutedSchemas(connection, selection, subtask.metaSchema, signal))
+    for (const { name, to } of await readRoutedSchemas(connection, selection, signal))
       for (const place of bySchema.get(fold(to)) ?? []) {
         const selects = ({ filter, router }: TableSelection) =>
           filter.tableAllowed(name, place.table) && keyOf(router.route(name, place.table)) === keyOf(place);

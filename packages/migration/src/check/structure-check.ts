@@ -95,7 +95,7 @@ export async function structureProblems(
     if (replicates && !hasCascades) problems.push(...(await switchedCheckRisks(connection, definitions, signal)).map(warning));
     if (replicates) problems.push(...(await outsideUnionRisks(source, signal)).map(warning));
     const selection = selectionOf(subtask);
-    if (subtask.mode !== "dump") schemas.push(...(await readRoutedSchemas(connection, selection, subtask.metaSchema, signal)));
+    if (subtask.mode !== "dump") schemas.push(...(await readRoutedSchemas(connection, selection, signal)));
     const isMigrated = (schema: string, table: string) => selection.filter.tableAllowed(schema, table);
     const filterRisks = createFilterRisks({ ...subtask, where: whereOf(subtask) }, isMigrated);
     const updating = new Set(definitions.flatMap(updatingParents));
@@ -155,7 +155,7 @@ export async function structureProblems(
   if (isFresh && !contents.some((risk) => dmErrors.copyFinished.is(risk)))
     contents.push(...(await leftoverRisks(target, new Set([...prepared].filter((name) => !continued.has(name))), signal)));
   if (isFresh || continues) contents.push(...(await strayTableRisks(sources, isFresh ? null : former, target, fold, signal)));
-  contents.push(...(await schemaRisks(target, schemas, fold, signal)));
+  contents.push(...(await schemaRisks(target, schemas, sources[0]?.subtask.metaSchema ?? "", fold, signal)));
   if (sources.some(({ subtask }) => subtask.mode !== "dump"))
     contents.push(...(await serverRisks(sources, target, { created, schemas, targetDefaults }, signal)));
   // First, since the report shows only the first warnings.

@@ -2,6 +2,7 @@
 
 import { Type } from "@skein/base";
 import { dmErrors } from "../errors.ts";
+import { defaultMetaSchema } from "../target/core/meta-tables.ts";
 import { checkingItems } from "./checking-items.ts";
 import {
   type ApiKey,
@@ -73,7 +74,7 @@ export const commonKeys = {
     ...texts("ignore-checking-items", "prechecks to skip; `all` skips every one", api("ignore_checking_items")),
     read: (raw: readonly string[]) => raw.map((item) => itemNames.find((name) => name.toLowerCase() === item.toLowerCase()) ?? item),
   },
-  metaSchema: textOr("meta-schema", "dm_meta", "database of the target for checkpoints", api("meta_schema", true)),
+  metaSchema: textOr("meta-schema", defaultMetaSchema, "database of the target for checkpoints", api("meta_schema", true)),
   timezone: text("timezone", "", "time zone of expressions, `where` and DDL, such as `+08:00` or `Asia/Shanghai`", api("timezone")),
   caseSensitive: flag("case-sensitive", false, "patterns are case-sensitive; the source can also turn this on"),
   collationCompatible: choice("collation_compatible", ["loose", "strict"], "whether tables get the source's collations by name", {

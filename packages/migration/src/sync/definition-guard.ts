@@ -259,7 +259,7 @@ export class DefinitionGuard {
       this.#note(place, warnings);
     }
     if (schemas === null) return;
-    const warnings = await schemaRisks(target, schemas, replication.foldName, signal, textOf);
+    const warnings = await schemaRisks(target, schemas, replication.target.metaSchema, replication.foldName, signal, textOf);
     if (this.#schemasMark !== schemasMark) return;
     this.#schemasMark = null;
     this.#logNew(this.#schemaWarnings, warnings);
@@ -310,8 +310,7 @@ export class DefinitionGuard {
     const present = read.flatMap(({ place, shown }) => (shown === null ? [] : place));
     await warnOfUnloggedTables(source, present, this.#rowWarnings, signal);
     const withSchemas = this.#schemasMark !== null || (withWarned && this.#schemaWarnings.length > 0);
-    const readSchemas = async () =>
-      (await sharesSchemas()) ? [] : readRoutedSchemas(source, replication, target.metaSchema, signal, textOf);
+    const readSchemas = async () => ((await sharesSchemas()) ? [] : readRoutedSchemas(source, replication, signal, textOf));
     const schemas = withSchemas ? await readSchemas() : null;
     const hasCascades = await tables.hasLoggedCascades(source, signal);
     const { flavor, serverVersion, isTiDB } = source;

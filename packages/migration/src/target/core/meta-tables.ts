@@ -4,6 +4,9 @@
  */
 import { quoteByteString, quoteIdentifier } from "@skein/mysql";
 
+export const defaultMetaSchema = "dm_meta";
+export const metaCollation = "utf8mb4_bin";
+
 /** The suffixes after `<task>_` of all meta tables, which `remove-meta` drops. */
 export const metaTableSuffixes = [
   "syncer_checkpoint",
@@ -54,7 +57,7 @@ export function metaTable(metaSchema: string, task: string, suffix: string): str
 }
 
 export function createMetaSchema(metaSchema: string): string {
-  return `CREATE DATABASE IF NOT EXISTS ${nameLiteral(metaSchema)} DEFAULT CHARACTER SET utf8mb4 COLLATE utf8mb4_bin`;
+  return `CREATE DATABASE IF NOT EXISTS ${nameLiteral(metaSchema)} DEFAULT CHARACTER SET utf8mb4 COLLATE ${metaCollation}`;
 }
 
 /** The target's default engine may not be transactional, and its default row format may not allow long keys. */
