@@ -77,8 +77,8 @@ export interface HoldLimits {
 const usualLimits: HoldLimits = { heldBytesMax: 4 * 1024 * 1024, preparedBytesMax: 16 * 1024 * 1024 };
 
 const preparedBytesEach = 1024;
-/** Limit on decoding events before yielding to the event loop. */
-const turnBytesMax = 64 * 1024;
+/** Limit on decoding events before yielding to the event loop. The same turn may also build a batch and collect garbage. */
+const turnBytesMax = 16 * 1024;
 const largeTransactionBytesMin = 256 * 1024;
 
 interface Transaction {
