@@ -152,8 +152,7 @@ export class SocketConnection implements Connection {
       .map(([name, value]) => `SESSION ${quoteIdentifier(name)} = ${sessionValue(value)}`);
     const sqls = [this.mode === "text" ? "SET NAMES utf8mb4" : "SET NAMES binary"];
     if (assignments.length > 0) sqls.push(`SET ${this.mode === "text" ? assignments.join(", ") : latin1Of(assignments.join(", "))}`);
-    // The binlog has generated primary keys even if the server is set to hide them.
-    if (this.flavor === "mysql" && !this.isTiDB) sqls[0] += " /*!80030 , SESSION show_gipk_in_create_table_and_information_schema = ON */";
+    if (!this.isTiDB) sqls[0] += laterDefaults[this.flavor];
     await this.executeAll(sqls, signal);
     if ((this.#status & serverStatus.noBackslashEscapes) !== 0) {
       // Literals of this package escape by backslash: quoting and the session must agree.
@@ -392,6 +391,16 @@ function executeResult(ok: OkPacket | null): ExecuteResult {
   if (ok === null) return { affectedRows: 0, insertId: 0n, warnings: 0, info: "" };
   return { affectedRows: ok.affectedRows, insertId: ok.insertId, warnings: ok.warnings, info: ok.info };
 }
+
+/**
+ * Settings that only later versions have, put back to their defaults. Otherwise a server may hide generated keys that its binlog has,
+ * show options that nobody gave, or pass over a statement whose table is missing.
+ */
+const laterDefaults = {
+  mysql:
+    " /*!80011 , SESSION show_create_table_verbosity = OFF */ /*!80030 , SESSION show_gipk_in_create_table_and_information_schema = ON */",
+  mariadb: " /*M!100502 , SESSION sql_if_exists = OFF */",
+};
 
 /** The mode decides these. With other values the server would misread the text that is sent. */
 const encodingVariable = /^(?:character_set_(?:client|connection|results)|collation_connection)$/i;
