@@ -37,6 +37,16 @@ test("a migrated database that is also the meta-schema is checked like any other
   expect(text).toMatch(/26140.*only the target has `d`.`old`, which/);
 });
 
+test("two tasks cannot share their checkpoints in a target that ignores the case of names", async () => {
+  await using source = await startMariadb(world);
+  await using target = await startMariadb(world, { settings: { "lower-case-table-names": "1" } });
+  const config = testSubtask(source, target, { name: "shop" });
+  const textBeside = async (other: Partial<typeof config>) =>
+    (await checkTask(world, [config], { started: [{ ...config, ...other }] })).text;
+  expect(await textBeside({ name: "Shop" })).toContain("task Shop has the same checkpoints");
+  expect(await textBeside({ name: "Shop", metaSchema: "other" })).not.toContain("same checkpoints");
+});
+
 test.each(["an update", "a restart"])("those of %s name only the ones that it brings into the task", async (way) => {
   await using source = await startMariadb(world);
   await using target = await startMariadb(world);
