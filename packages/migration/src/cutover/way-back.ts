@@ -23,7 +23,7 @@ import { type NameFolding, nameFolding, readServerDefaults } from "../sync/serve
 import { createMetaSchema, textOf } from "../target/core/meta-tables.ts";
 import { isDenied } from "../target/target-errors.ts";
 import { lackingForSchemaChanges, lackingForWayBack } from "./core/privileges.ts";
-import { backSourceId, reverseSubtask, whyIrreversible } from "./core/reverse-task.ts";
+import { backSourceId, leftOutOnReturn, reverseSubtask, whyIrreversible } from "./core/reverse-task.ts";
 import { enabledEvents, outsideChildren } from "./left-behind.ts";
 import type { OldAccount } from "./old-accounts.ts";
 import { warnOfOtherWaysBack } from "./other-tasks.ts";
@@ -62,6 +62,8 @@ export async function checkWayBack(
     say(
       `Warning: the way back may cascade into these tables, which were not migrated, or stop at them. Drop their foreign keys: ${children}.`,
     );
+  const leftOut = request.back ? leftOutOnReturn(storedForward(run), pairings).join(", ") : "";
+  if (leftOut !== "") say(`Warning: these tables are outside the block-allow list, so their later changes are not replicated: ${leftOut}.`);
   warnOfOtherWaysBack(run, pairings);
   say(`After the switch, task ${oppositeName(run)} will replicate to the old side.`);
   return true;

@@ -1,9 +1,9 @@
 import { parseCreateTable } from "@skein/mysql";
 import { expect, test } from "vitest";
 import type { Pairing } from "../../compare/catalog.ts";
-import type { SubtaskConfig } from "../../config/subtask-config.ts";
+import { emptyTableFilter, type SubtaskConfig } from "../../config/subtask-config.ts";
 import { selectionOf } from "../../filter/core/table-selection.ts";
-import { formerCollations, reverseSubtask } from "./reverse-task.ts";
+import { formerCollations, leftOutOnReturn, reverseSubtask } from "./reverse-task.ts";
 
 test("the way back leaves alone every table that is not migrated, on whichever side it is", () => {
   const old = (name: string) => ({ server: 0, schema: "shop", name });
@@ -20,6 +20,19 @@ test("the way back covers a migrated database that has no tables yet", () => {
   expect(router.route("store", "later")).toMatchObject({ schema: "shop", table: "later" });
 });
 
+test.each([
+  ["has tables of its own", ["crm", "shop"]],
+  ["has none", ["shop"]],
+])("new tables return to a database that %s, although a route has moved another's table into it", (_, origins) => {
+  const pairings = origins.map((schema) => {
+    const name = `of_${schema}`;
+    return { id: `\`crm\`.\`${name}\``, sources: [{ schema, name }], target: { schema: "crm", name } } as unknown as Pairing;
+  });
+  const databases = ["crm", "shop"].map((name) => [name, name] as const);
+  const { router } = selectionOf(reverseSubtask({ name: "t" } as SubtaskConfig, pairings, [], [], databases));
+  expect(["notes", "of_shop"].map((table) => router.route("crm", table).schema)).toEqual(["crm", "shop"]);
+});
+
 test("the way back restores the capitals that the new side has dropped", () => {
   const old = { server: 0, schema: "Shop", name: "User" };
   const pairings = [{ id: "`Shop`.`User`", sources: [old], target: { ...old, server: 1 } } as unknown as Pairing];
@@ -27,6 +40,13 @@ test("the way back restores the capitals that the new side has dropped", () => {
   const { filter, router } = selectionOf(reverseSubtask({ name: "t" } as SubtaskConfig, pairings, inTarget, inSource, [], true));
   expect(["user", "log"].filter((name) => filter.tableAllowed("shop", name))).toEqual(["user"]);
   expect(router.route("shop", "user")).toMatchObject({ schema: "Shop", table: "User" });
+});
+
+test("a return names the new tables that the task's list leaves out", () => {
+  const blockAllowList = { ...emptyTableFilter, doTables: [{ schema: "shop", table: "orders" }] };
+  const forward = { name: "t", metaSchema: "dm_meta", sourceId: "s", caseSensitive: false, routes: [], blockAllowList };
+  const pairings = ["orders", "notes"].map((name) => ({ id: name, target: { schema: "shop", name } }) as unknown as Pairing);
+  expect(leftOutOnReturn(forward, pairings)).toEqual(["notes"]);
 });
 
 const tableWith = (collation: string) =>

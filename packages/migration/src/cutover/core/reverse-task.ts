@@ -7,6 +7,9 @@ import { nameOf } from "../../compare/core/compared-table.ts";
 import type { RouteRule, SubtaskConfig } from "../../config/subtask-config.ts";
 import { backSuffix } from "../../filter/core/back-tables.ts";
 import { isPlainName } from "../../filter/core/name-pattern.ts";
+import { type Scope, selectionOf } from "../../filter/core/table-selection.ts";
+
+type SchemaPair = readonly [now: string, old: string];
 
 const sourceIdLengthMax = 32;
 
@@ -24,6 +27,12 @@ export function whyIrreversible(sourceCount: number, pairings: readonly Pairing[
   return wider === undefined ? null : `${wider.id} has columns that the source lacks`;
 }
 
+/** Of the way back's tables, those that the task does not replicate again after a return. They were created or renamed meanwhile. */
+export function leftOutOnReturn(forward: Scope, pairings: readonly Pairing[]): string[] {
+  const { filter } = selectionOf(forward);
+  return pairings.flatMap(({ id, target }) => (filter.tableAllowed(target.schema, target.name) ? [] : id));
+}
+
 /**
  * Covers the migrated tables, and those that will be created next to them under names that neither side has yet.
  *
@@ -35,15 +44,17 @@ export function reverseSubtask(
   pairings: readonly Pairing[],
   inTarget: readonly TablePlace[],
   inSource: readonly TablePlace[],
-  databases: readonly (readonly [now: string, old: string])[],
+  databases: readonly SchemaPair[],
   ignoresCase = false,
 ): SubtaskConfig {
   const fold = (name: string) => (ignoresCase ? name.toLowerCase() : name);
   const pairs = pairings.flatMap(({ sources, target }) =>
     sources.map((source) => ({ from: { schema: fold(target.schema), name: fold(target.name) }, to: source })),
   );
-  const withoutTables = databases.filter(([, old]) => !pairs.some(({ to }) => to.schema === old));
-  const schemas = new Map([...withoutTables, ...pairs.map(({ from, to }) => [from.schema, to.schema] as const)]);
+  const schemas = homesOfNewTables(
+    pairs.map(({ from, to }) => [from.schema, to.schema]),
+    databases,
+  );
   const migrated = new Set(pairings.map(({ id }) => fold(id)));
   // Creating such a table on the new side must not drop or change the old side's, which may be the only one with its rows.
   const taken = [...schemas].flatMap(([from, to]) =>
@@ -82,6 +93,25 @@ export function reverseSubtask(
       ...renamed.map(({ from, to }) => route(from, to)),
     ],
   };
+}
+
+/**
+ * The old side's database for each of the new side's. One that the task routes there as a whole comes first, because a return routes
+ * the new tables that way. Then the one from which it has the most tables.
+ */
+function homesOfNewTables(ofTables: readonly SchemaPair[], databases: readonly SchemaPair[]): Map<string, string> {
+  const withTables = new Set(ofTables.map(([, old]) => old));
+  const homes = new Map(databases.filter(([, old]) => !withTables.has(old)));
+  for (const [now, tables] of Map.groupBy(ofTables, ([schema]) => schema)) {
+    const byOld = Map.groupBy(tables, ([, old]) => old);
+    const routed = databases.flatMap(([schema, old]) => (schema === now ? old : []));
+    const count = (old: string) => byOld.get(old)?.length ?? 0;
+    homes.set(
+      now,
+      (routed.length > 0 ? routed : [...byOld.keys()]).reduce((best, old) => (count(old) > count(best) ? old : best)),
+    );
+  }
+  return homes;
 }
 
 function route(from: Omit<TablePlace, "server">, to: Omit<TablePlace, "server">): RouteRule {
