@@ -33,10 +33,7 @@ export async function updateInPlace(leading: Leading, admitted: AdmittedTask, re
   const present = (source: string) => subtasksOf(leader.state, task, [source], (each) => context.cipher.decrypt(each))[0] as SubtaskConfig;
   // A cutover back restarts the task in incremental mode, whatever its file says.
   const wasCutOver = (await openRecord(context.store, task)).value !== null;
-  const wanted = chosen(admitted.ready, list(request, "sources")).subtasks.map((each) => ({
-    ...each,
-    until: present(each.sourceId).until,
-  }));
+  const wanted = chosen(admitted.ready, list(request, "sources")).subtasks;
   const plans = await Promise.all(
     withUntil(wanted, text(request, "until")).map(async (asked) => {
       const source = asked.sourceId;

@@ -5,6 +5,7 @@ import { join } from "node:path";
 import { freePort, nodeWorld } from "@skein/base";
 import { type DatabaseServer, startMariadb } from "@skein/servers";
 import { afterAll, beforeAll, describe, expect, onTestFinished, test } from "vitest";
+import type { SubtaskConfig } from "../config/subtask-config.ts";
 import { runDmctl } from "../control/dmctl.ts";
 import { masterParts } from "../master/parts.ts";
 import type { MasterParts } from "../master/service-context.ts";
@@ -18,6 +19,7 @@ const cleanups: (() => Promise<void>)[] = [];
 let database: DatabaseServer;
 let base: string;
 let address: string;
+const opened: SubtaskConfig[] = [];
 let runsPrechecks = false;
 let onStartStep = async () => {};
 let closeWorker: () => Promise<void>;
@@ -50,7 +52,14 @@ beforeAll(async () => {
       configToml: "",
       versionText: "v\n",
     },
-    { ...workerReaders, firstStep: async () => 0, openUnit: async () => waitingUnit() },
+    {
+      ...workerReaders,
+      firstStep: async () => 0,
+      openUnit: async (_, { config }) => {
+        opened.push(config);
+        return waitingUnit();
+      },
+    },
   );
   let closing: Promise<void> | undefined;
   closeWorker = () => (closing ??= worker.close());
@@ -266,6 +275,24 @@ describe("a master's HTTP", () => {
     await api("POST", "/tasks/oat/stop", {});
     expect((await api("DELETE", "/tasks/oat")).status).toBe(204);
     for (const { source_name } of sources) await api("DELETE", `/sources/${source_name}`);
+  });
+
+  test("keeps the end that `--until` has given a task", async () => {
+    const until = "2099-01-01 00:00:00";
+    await api("POST", "/sources", { source: source() });
+    const yaml = (await api("POST", "/tasks/converters", { task: task() })).body?.["task_config_file"];
+    const body = JSON.stringify({ task: yaml, until, createOnly: true });
+    expect(await (await fetch(`${base}/apis/v1alpha1/tasks`, { method: "POST", body })).text()).toContain('"result": true');
+    await expect.poll(() => api("GET", "/tasks/oat/status")).toMatchObject({ body: { data: [{ stage: "Stopped" }] } });
+    expect((await api("PUT", "/tasks/oat", { task: (await api("GET", "/tasks/oat")).body })).status).toBe(200);
+    for (const options of [{}, { safe_mode_time_duration: "9s" }, { remove_meta: true }]) {
+      opened.length = 0;
+      expect((await api("POST", "/tasks/oat/start", options)).status).toBe(200);
+      await expect.poll(() => opened).toMatchObject([{ until }]);
+      await api("POST", "/tasks/oat/stop", {});
+    }
+    expect((await api("DELETE", "/tasks/oat?force=true")).status).toBe(204);
+    await api("DELETE", "/sources/oa-1");
   });
 
   test("warns of what a task would otherwise miss or repeat", async () => {

@@ -1,7 +1,7 @@
 /** The commands that take a task file: `start-task`, `update-task` and `check-task`. */
 
 import type { Message } from "@skein/rpc";
-import { admitTask } from "../../config/admit-task.ts";
+import { type AdmittedTask, admitTask } from "../../config/admit-task.ts";
 import { subtaskToToml } from "../../config/stored.ts";
 import type { SubtaskConfig } from "../../config/subtask-config.ts";
 import { dmErrors } from "../../errors.ts";
@@ -16,7 +16,7 @@ import { recordOrigins } from "../record-origins.ts";
 import { refuseCutOver } from "../refuse-cut-over.ts";
 import { answering, checkedDuration, checkedStartTime, latched, list, taskError, text } from "../request.ts";
 import type { MasterService, ServiceContext } from "../service-context.ts";
-import { chosen, clusterSubtasks, sourcesOf } from "../stored-configs.ts";
+import { chosen, clusterSubtasks, sourcesOf, subtasksOf } from "../stored-configs.ts";
 import type { WorkerQuestions } from "../worker-questions.ts";
 
 export function taskFileCommands(
@@ -29,6 +29,14 @@ export function taskFileCommands(
     const file = text(request, "file");
     const options = { decrypt: (password: string) => cipher.decrypt(password), ...(file === "" ? {} : { file }) };
     return admitTask(text(request, "task"), sourcesOf(leader.state), options);
+  };
+  /** For a task that exists. Its file has no key for `--until`, which must stay. */
+  const admitAgain = (leader: Leader, request: Message): AdmittedTask => {
+    const admitted = admit(leader, request);
+    const { name } = admitted.task;
+    const present = subtasksOf(leader.state, name, sourcesOfTask(leader.state, name), (password) => password);
+    const withEnd = (each: SubtaskConfig) => ({ ...each, until: present.find(({ sourceId }) => sourceId === each.sourceId)?.until });
+    return { ...admitted, stored: admitted.stored.map(withEnd), ready: admitted.ready.map(withEnd) };
   };
   const expectShards = async (leader: Leader, ready: readonly SubtaskConfig[], signal: AbortSignal) => {
     const [first] = ready;
@@ -52,7 +60,9 @@ export function taskFileCommands(
     StartTask: answering(
       async (request, signal) => {
         const leader = await context.leader();
-        const { task, stored, ready } = admit(leader, request);
+        // Only the OpenAPI's handlers can set it, to start a stored task anew.
+        const replaces = request["replaces"] === true;
+        const { task, stored, ready } = (replaces ? admitAgain : admit)(leader, request);
         const startTime = checkedStartTime(request);
         const safeModeDuration = checkedDuration(request, "safeModeDuration");
         return latched(latches, task.name, "starting the task", async () => {
@@ -66,8 +76,6 @@ export function taskFileCommands(
           if (subtasks.length === 0) return { result: true, msg: "", sources: failures, checkResult: "" };
           const removesMeta = request["removeMeta"] === true || task.shape["remove-meta"];
           if (request["isImport"] === true && !removesMeta) await refuseCutOver(context.world, clear, signal);
-          // Only the OpenAPI's handlers can set it, to start a stored task anew.
-          const replaces = request["replaces"] === true;
           const others = subtasksIn(leader, replaces ? task.name : undefined);
           const check = await parts.checkTask(clear, { errorCount: 10, warnCount: 10, startTime, removesMeta, ...others, signal });
           if (!check.passed) return { result: false, msg: "", sources: [], checkResult: check.text };
@@ -111,7 +119,7 @@ export function taskFileCommands(
     UpdateTask: answering(
       async (request, signal) => {
         const leader = await context.leader();
-        const { task, stored, ready } = admit(leader, request);
+        const { task, stored, ready } = admitAgain(leader, request);
         const { subtasks, unknown } = chosen(stored, list(request, "sources"));
         const check = await parts.checkTask(ready, {
           errorCount: 10,
