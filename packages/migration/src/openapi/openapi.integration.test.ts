@@ -265,7 +265,7 @@ describe("a master's HTTP", () => {
       await expect
         .poll(() => api("GET", "/tasks/oat/status"))
         .toMatchObject({ body: { data: [{ stage: "Running" }, { stage: "Stopped" }] } });
-      await api("POST", "/tasks/oat/stop", { source_name_list: ["one"] });
+      expect((await api("POST", "/tasks/oat/stop", {})).status).toBe(200);
     }
     expect(storedTasks).toMatchObject([{ total: 1 }, { total: 1 }, { total: 1 }]);
     expect(await api("POST", "/tasks/oat/start", {})).toMatchObject({ status: 200 });

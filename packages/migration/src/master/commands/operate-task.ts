@@ -26,11 +26,13 @@ export function operateTaskCommands(context: ServiceContext, questions: WorkerQu
           const sources = (wanted.length === 0 ? all : [...wanted]).toSorted();
           // A source that is not enabled runs no tasks; enabling it starts them.
           const disabled = op === "Resume" ? sources.filter((source) => isDisabled(leader.state, source)) : [];
-          const operated = sources.filter((source) => !disabled.includes(source));
+          const stopped = sources.filter((source) => leader.state.stages.get(source)?.get(task) === "Stopped");
+          const resting = op === "Pause" ? stopped : [];
+          const operated = sources.filter((source) => !disabled.includes(source) && !resting.includes(source));
           const stage = op === "Pause" ? "Paused" : op === "Resume" ? "Running" : op === "Stop" ? "Stopped" : null;
           if (op === "Resume") {
-            const stopped = operated.filter((source) => leader.state.stages.get(source)?.get(task) === "Stopped");
-            const subtasks = subtasksOf(leader.state, task, stopped, (password) => context.cipher.decrypt(password));
+            const starting = operated.filter((source) => stopped.includes(source));
+            const subtasks = subtasksOf(leader.state, task, starting, (password) => context.cipher.decrypt(password));
             await recordOrigins(context, subtasks, signal);
           }
           if (stage !== null) await leader.apply({ kind: "setStage", task, sources: operated, stage });
@@ -41,9 +43,12 @@ export function operateTaskCommands(context: ServiceContext, questions: WorkerQu
             msg: "",
             sources: await Promise.all(
               sources.map(async (source) => {
-                if (!disabled.includes(source)) return waitForStage(leader, task, source, op, signal);
+                if (operated.includes(source)) return waitForStage(leader, task, source, op, signal);
+                const worker = workerOf(leader.state, source) ?? "";
+                if (resting.includes(source))
+                  return { result: true, msg: "the subtask is stopped, so there is nothing to pause", source, worker };
                 const msg = dmErrors.taskCannotStart([task, `source: ${source} is not enabled`]).message;
-                return { result: false, msg, source, worker: workerOf(leader.state, source) ?? "" };
+                return { result: false, msg, source, worker };
               }),
             ),
           };
