@@ -433,12 +433,19 @@ describe.each([
       const { report } = await checkTask(world, [subtask({ name: "resumed", ...change })], options);
       return report.results.find(({ name }) => name === "online ddl checker")?.state;
     };
+    await using connection = await openConnection(world, endpointOf(subtask().to), { mode: "text" });
+    const save = (schema: string, list: "used_scope" | "former_scope") =>
+      saveScope(connection, subtask({ name: "resumed", blockAllowList: only(schema) }), list, new AbortController().signal);
+    await save("shop", "used_scope");
     expect(await stateOf({})).toBe("warn");
+    expect(await stateOf({ routes: [route("ord", "shop")] }), "its table would be copied to another place").toBe("fail");
     expect(await stateOf({}, { removesMeta: true })).toBe("fail");
     expect(await stateOf({ sourceId: "added" })).toBe("fail");
     expect(await stateOf({ mode: "full" })).toBe("fail");
+    await save("shop_2", "former_scope");
+    expect(await stateOf({}), "its table is being added").toBe("fail");
     await server.sql("DROP TABLE shop._ord_gho");
-    await target.sql("DROP TABLE dm_meta.resumed_syncer_checkpoint");
+    await target.sql("DROP TABLE dm_meta.resumed_syncer_checkpoint, dm_meta.resumed_used_scope, dm_meta.resumed_former_scope");
   });
 
   test("names that differ by case only are 26001, unless case counts", async () => {

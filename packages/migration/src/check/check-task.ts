@@ -39,8 +39,8 @@ import { positionProblems } from "./start-position.ts";
 import { structureProblems } from "./structure-check.ts";
 import {
   cutoverRisks,
+  followsTools,
   formerTaskRisks,
-  hasReplicated,
   mergeRisks,
   overlapRisks,
   presentStartRisks,
@@ -350,8 +350,9 @@ function sourceItems(
       "Wait until gh-ost or pt-online-schema-change is done. If the table is your own, set `online-ddl: false`.",
       async () => {
         if (source.shadowTables.length === 0) return [];
-        const found = `a gh-ost or pt-online-schema-change run is in progress: ${source.shadowTables.join(", ")}`;
-        const resumes = doesSync(subtask) && !removesMeta && startTime === "" && (await hasReplicated(subtask, target, signal));
+        const names = source.shadowTables.map(({ schema, table }) => quoteTable(schema, table));
+        const found = `a gh-ost or pt-online-schema-change run is in progress: ${names.join(", ")}`;
+        const resumes = doesSync(subtask) && !removesMeta && startTime === "" && (await followsTools(source, target, signal));
         return resumes ? warn(`${found}; the task follows it, or stops at the swap (36046) if the run began before the task`) : fail(found);
       },
     );

@@ -31,7 +31,7 @@ export interface Source {
   readonly connection: Connection;
   readonly tables: readonly SourceTable[];
   /** Shadow tables of an online DDL in progress. */
-  readonly shadowTables: readonly string[];
+  readonly shadowTables: readonly { readonly schema: string; readonly table: string; readonly realTable: string }[];
   /** A user's databases that the task would select if they were not named like system databases, such as `Sys`. */
   readonly likeSystemSchemas: readonly string[];
   readonly grants: Grants;
@@ -61,14 +61,14 @@ export async function readSource(subtask: SubtaskConfig, connection: Connection,
   const { filter } = selectionOf(subtask);
   const online = subtask.onlineDdl ? createOnlineTables(subtask.shadowTableRules, subtask.trashTableRules) : null;
   const { rows } = await connection.query(tableNamesSql, signal);
-  const shadowTables: string[] = [];
+  const shadowTables: Source["shadowTables"][number][] = [];
   const names: { readonly schema: string; readonly table: string }[] = [];
   for (const [schema, table] of rows as [string, string][]) {
     const { kind, realTable } = online?.classify(table) ?? { kind: "real", realTable: table };
     // Without the real table, no tool is at work and the name is the user's own.
     const isShadow = kind === "shadow" && rows.some(([of, name]) => of === schema && name === realTable);
     if (!filter.tableAllowed(schema, isShadow ? realTable : table)) continue;
-    if (isShadow) shadowTables.push(quoteTable(schema, table));
+    if (isShadow) shadowTables.push({ schema, table, realTable });
     else names.push({ schema, table });
   }
   if (!subtask.caseSensitive) {

@@ -6,6 +6,7 @@ import { listTables, openSource } from "../copy/source.ts";
 import { dmErrors } from "../errors.ts";
 import type { Route } from "../filter/core/router.ts";
 import { routedTables, selectionOf } from "../filter/core/table-selection.ts";
+import { splitTables } from "../live/core/scopes.ts";
 import { loadScopes } from "../live/saved-scopes.ts";
 import { hasRows, metaName } from "../live/servers.ts";
 import { tableName } from "../shard/core/group.ts";
@@ -158,10 +159,13 @@ export async function presentStartRisks(origin: Source, target: Connection, sign
   return [];
 }
 
-/** Whether replication has stored a position for this source. */
-export async function hasReplicated(subtask: SubtaskConfig, target: Connection, signal: AbortSignal): Promise<boolean> {
+/** Whether the task already replicates the tables that online tools are changing. A copy would take their shadows for ordinary tables. */
+export async function followsTools({ subtask, shadowTables }: Source, target: Connection, signal: AbortSignal): Promise<boolean> {
   const rows = `${metaName(subtask, "syncer_checkpoint")} WHERE id = ${quoteText(subtask.sourceId)} AND is_global = 1`;
-  return (await hasRowsIfTold(target, rows, signal)) === true;
+  if ((await hasRowsIfTold(target, rows, signal)) !== true) return false;
+  const used = await loadScopes(target, subtask, "used_scope", signal);
+  const { filter } = splitTables([...used, ...(await loadScopes(target, subtask, "former_scope", signal))], subtask).kept;
+  return used.length > 0 && shadowTables.every(({ schema, realTable }) => filter.tableAllowed(schema, realTable));
 }
 
 /** What the records of an earlier copy keep the task from copying. */
