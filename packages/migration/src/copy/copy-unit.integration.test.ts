@@ -469,6 +469,25 @@ describe.each([
     expect(await target.sql("SELECT SUM(v) n FROM d.log")).toEqual([{ n: "6" }]);
   });
 
+  test("a table without a key that was interrupted between its commits is copied again", async () => {
+    await clean(source, target);
+    const values = Array.from({ length: 3000 }, (_, at) => `(${at})`).join();
+    await source.sql(`CREATE DATABASE d; CREATE TABLE d.log (v INT); INSERT d.log VALUES ${values}`);
+    const config = subtask(source, target);
+    const limits = { statementBytes: 500, chunkBytes: 2000 };
+    await target.sql("CREATE DATABASE d; CREATE TABLE d.log (v INT)");
+    await target.sql(
+      "CREATE TRIGGER d.stop BEFORE INSERT ON d.log FOR EACH ROW SET @none = IF(NEW.v = 1500, (SELECT 1 UNION SELECT 2), 0)",
+    );
+    await expect(copy(config, limits)).rejects.toThrow(/more than 1 row/);
+    const [{ n: committed } = {}] = await target.sql("SELECT COUNT(*) n FROM d.log");
+    expect(Number(committed)).toBeGreaterThan(1000);
+    expect(await target.sql("SELECT SUM(row_count) n FROM dm_meta.t_copy_chunk")).toEqual([{ n: committed }]);
+    await target.sql("DROP TRIGGER d.stop");
+    await copy(config, limits);
+    expect(await target.sql("SELECT COUNT(*) n, COUNT(DISTINCT v) v FROM d.log")).toEqual([{ n: "3000", v: "3000" }]);
+  });
+
   test.each([1, 512 * 1024])("`ignore` passes over duplicates, and nothing else (statements of %i bytes)", async (statementBytes) => {
     await clean(source, target);
     await source.sql("CREATE DATABASE d; CREATE TABLE d.t (id INT PRIMARY KEY, v VARCHAR(9)); INSERT d.t VALUES (1, 'a'), (2, 'abcdefg')");

@@ -96,22 +96,23 @@ export function textEncoder(run: CopyRun, place: TargetTablePlace, constants: re
   });
 }
 
-/** Statements, or parts of a file, of whole rows. */
+/** Statements, or parts of a file, of whole rows. `onRows` has counted exactly the rows of the pieces so far when one is yielded. */
 export async function* pieces(
   encoder: RowEncoder,
   batches: AsyncIterable<RowPacketBatch> | Iterable<RowPacketBatch>,
   onRows: OnRows,
 ): AsyncGenerator<Buffer, void, void> {
   for await (const batch of batches) {
-    let bytes = 0;
     for (let from = 0; from < batch.count; ) {
-      from = encoder.add(batch, from);
+      const to = encoder.add(batch, from);
+      let bytes = 0;
+      for (let index = from; index < to; index++) bytes += (batch.ends[index] as number) - (batch.starts[index] as number);
+      onRows(to - from, bytes);
+      from = to;
       if (!encoder.isFull) continue;
       const piece = encoder.take();
       if (piece !== null) yield piece;
     }
-    for (let index = 0; index < batch.count; index++) bytes += (batch.ends[index] as number) - (batch.starts[index] as number);
-    onRows(batch.count, bytes);
   }
   const last = encoder.take();
   if (last !== null) yield last;
