@@ -5,7 +5,7 @@ import { expect, test } from "vitest";
 import { LogOrder } from "./core/log-order.ts";
 import { LogReader, type LogReaderOptions } from "./log-reader.ts";
 
-test("a backlog that is always at hand is read in turns of 16 KiB", async () => {
+test("a backlog that is always at hand is read in turns of 64 KiB", async () => {
   const at = (offset: number) => ({ file: "bin.000001", offset, gtidSet: null });
   const commit = (number: number) => ({ kind: "xid", sizeBytes: 1024, endsTransaction: true, end: at(number * 1024) }) as BinlogEvent;
   const progress = { events: 0, bytes: 0, rows: 0, transactions: 0, blocker: null, notePending: () => {} };
@@ -28,7 +28,7 @@ test("a backlog that is always at hand is read in turns of 16 KiB", async () => 
     progress,
   } as unknown as LogReaderOptions);
   await reader.follow(new AbortController().signal);
-  expect(eventsAtTurns).toEqual(Array.from({ length: 62 }, (_, turn) => 16 * (turn + 1)));
+  expect(eventsAtTurns).toEqual(Array.from({ length: 15 }, (_, turn) => 64 * (turn + 1)));
 });
 
 test("events are not kept in memory while a batch is in flight", async () => {

@@ -77,8 +77,10 @@ export interface HoldLimits {
 const usualLimits: HoldLimits = { heldBytesMax: 4 * 1024 * 1024, preparedBytesMax: 16 * 1024 * 1024 };
 
 const preparedBytesEach = 1024;
-/** Limit on decoding events before yielding to the event loop. The same turn may also build a batch and collect garbage. */
-const turnBytesMax = 16 * 1024;
+/** Limit on decoding events before yielding to the event loop. Shorter turns slow a backlog of small transactions. */
+const turnBytesMax = 64 * 1024;
+/** A large transaction has more rows to the byte, and the same turn may also build a full batch. */
+const largeTurnBytesMax = 16 * 1024;
 const largeTransactionBytesMin = 256 * 1024;
 
 interface Transaction {
@@ -212,7 +214,8 @@ export class LogReader {
   /** With a backlog the next events are always at hand, so the reader would otherwise decode megabytes without waiting once. */
   #endsTurn({ sizeBytes }: BinlogEvent): boolean {
     this.#turnBytes += sizeBytes;
-    if (this.#turnBytes < turnBytesMax) return false;
+    const isLarge = (this.#transaction?.heldBytes ?? 0) > largeTransactionBytesMin;
+    if (this.#turnBytes < (isLarge ? largeTurnBytesMax : turnBytesMax)) return false;
     this.#turnBytes = 0;
     return true;
   }
