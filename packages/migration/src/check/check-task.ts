@@ -15,6 +15,7 @@ import { hasStartPosition } from "../sync/start-point.ts";
 import { isDenied, isMissingTable } from "../target/target-errors.ts";
 import { readBinlogFilter } from "./binlog-filter.ts";
 import { lackingForCopy } from "./core/copy-privileges.ts";
+import { sharedCheckpoints } from "./core/foreign-checkpoints.ts";
 import {
   type CheckProblem,
   type CheckReport,
@@ -446,12 +447,7 @@ function structureItems(
             problems.push(...warn(`${length} tables are merged into ${name}: without \`shard-mode\`, a schema change of one affects all`));
         const others = await tasksOfTarget(first.subtask, [...started, ...stopped], target, signal);
         const fold = nameFolding(targetDefaults);
-        const { name: own, metaSchema } = first.subtask;
-        for (const name of new Set(others.filter((each) => fold(each.metaSchema) === fold(metaSchema)).map((each) => each.name)))
-          if (fold(name) === fold(own))
-            problems.unshift(
-              ...fail(`task ${name} has the same checkpoints, since the target ignores the case of names; rename this task`),
-            );
+        problems.unshift(...sharedCheckpoints(first.subtask, others, fold));
         const ofTask =
           first.subtask.mode === "dump" ? [] : sources.flatMap((source) => overlapRisks(source, others.filter(doesSync), fold));
         if (replicates) ofTask.push(...(await mergeRisks(world, sources, others, target, fold, signal)));

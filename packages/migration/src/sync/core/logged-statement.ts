@@ -33,7 +33,10 @@ export function outlineEvent(event: QueryEvent, server: LoggingServer): Statemen
   return { ...outline, names };
 }
 
-/** With the names as the server stores them. Throws if the text does not parse. */
+/**
+ * With the names as the server stores them. Throws if the text does not parse. An operator's statements, and those saved for a tool,
+ * have no logged session and so no `sqlMode`.
+ */
 export function parseAsServer(sql: string, server: LoggingServer, sqlMode = ""): DdlStatement[] {
   const statements = parseStatements(sql, { flavor: server.flavor, version: server.sourceVersion, sqlMode });
   return server.lowerCaseTableNames === 1 ? statements.map((statement) => mapSpellings(statement, lowerName)) : statements;
