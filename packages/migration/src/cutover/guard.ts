@@ -28,6 +28,7 @@ export function withCutoverGuard(context: ServiceContext, service: MasterService
   return {
     ...service,
     StartTask: guarded(service.StartTask, inFile, () => true),
+    RestartTask: guarded(service.RestartTask, named, () => true),
     UpdateTask: guarded(service.UpdateTask, inFile, () => false),
     OperateTask: guarded(service.OperateTask, named, (request) => request["op"] === "Resume" || request["op"] === "Pause"),
   };

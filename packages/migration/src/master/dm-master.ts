@@ -30,6 +30,7 @@ import { V1Import } from "../v1-import/v1-import.ts";
 import { releaseVersion } from "../version.ts";
 import { encode, type LeaderValue, prefixes } from "../wire/keys.ts";
 import { masterWire } from "../wire/wire.ts";
+import { asOverWire } from "./as-over-wire.ts";
 import { withLastKnown } from "./last-known.ts";
 import { type Leader, startLeader } from "./leader.ts";
 import { createMasterService } from "./master-service.ts";
@@ -165,7 +166,7 @@ class MasterProcess implements Master {
     this.#service = withLastKnown(this.#forwarding(own), context);
     const http = createMasterHttp({
       world: this.#world,
-      service: this.#service,
+      service: asOverWire(this.#service),
       store: store.store,
       decrypt: (text) => cipher.decrypt(text),
       removeMeta: parts.removeMeta,

@@ -11,6 +11,7 @@ import { operateSourceCommands } from "./commands/operate-source.ts";
 import { operateTaskCommands } from "./commands/operate-task.ts";
 import { queryStatusCommands } from "./commands/query-status.ts";
 import { relayCommands } from "./commands/relay.ts";
+import { restartTaskCommands } from "./commands/restart-task.ts";
 import { shardLockCommands } from "./commands/shard-locks.ts";
 import { syncControlCommands } from "./commands/sync-control.ts";
 import { taskFileCommands } from "./commands/task-files.ts";
@@ -22,8 +23,10 @@ import { createWorkerQuestions } from "./worker-questions.ts";
 /** The methods as the leader carries them out; `forwarding` puts followers before it. */
 export function createMasterService(context: ServiceContext): MasterService {
   const questions = createWorkerQuestions(context);
+  const busyTasks = new Set<string>();
   return withCutoverGuard(context, {
-    ...taskFileCommands(context, questions),
+    ...taskFileCommands(context, questions, busyTasks),
+    ...restartTaskCommands(context, questions, busyTasks),
     ...operateTaskCommands(context, questions),
     ...queryStatusCommands(context, questions),
     ...operateSourceCommands(context, questions),

@@ -3,6 +3,7 @@ import { type CodedError, parseDuration } from "@skein/base";
 import type { Message } from "@skein/rpc";
 import { asCodedError, dmErrors } from "../errors.ts";
 import { parseStartTime, startTimeForms } from "../sync/core/start-time-text.ts";
+import type { CliArgsValue } from "../wire/keys.ts";
 import type { Answer } from "../wire/messages.ts";
 
 export const noSignal: AbortSignal = new AbortController().signal;
@@ -26,10 +27,12 @@ export function answering(
 /** Answered as its text alone: TiDB DM's answer to a wrong `--start-time` has no code. */
 class StartTimeError extends Error {}
 
-export function checkedDuration(request: Message, name: string): string {
-  const duration = text(request, name);
+/** What applies to the first run only. Null if the request has nothing of the kind. */
+export function startArguments(request: Message): CliArgsValue | null {
+  const startTime = checkedStartTime(request);
+  const duration = text(request, "safeModeDuration");
   if (duration !== "" && parseDuration(duration) === null) throw dmErrors.openapiCommon([`\`${duration}\` is not a duration such as 60s`]);
-  return duration;
+  return startTime === "" && duration === "" ? null : { start_time: startTime, safe_mode_duration: duration, wait_time_on_stop: "" };
 }
 
 export function checkedStartTime(request: Message): string {

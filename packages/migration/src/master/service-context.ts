@@ -9,6 +9,7 @@ import type { WorkerClients } from "./worker-client.ts";
 
 export type MasterMethod =
   | "StartTask"
+  | "RestartTask"
   | "OperateTask"
   | "UpdateTask"
   | "QueryStatus"

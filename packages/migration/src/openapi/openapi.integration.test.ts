@@ -4,7 +4,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { freePort, nodeWorld } from "@skein/base";
 import { type DatabaseServer, startMariadb } from "@skein/servers";
-import { afterAll, beforeAll, describe, expect, onTestFinished, test } from "vitest";
+import { afterAll, beforeAll, describe, expect, onTestFinished, test, vi } from "vitest";
 import type { SubtaskConfig } from "../config/subtask-config.ts";
 import { runDmctl } from "../control/dmctl.ts";
 import { masterParts } from "../master/parts.ts";
@@ -275,6 +275,27 @@ describe("a master's HTTP", () => {
     await api("POST", "/tasks/oat/stop", {});
     expect((await api("DELETE", "/tasks/oat")).status).toBe(204);
     for (const { source_name } of sources) await api("DELETE", `/sources/${source_name}`);
+  });
+
+  test("starts sources that were given different targets", async () => {
+    for (const name of ["one", "two"]) {
+      await api("POST", "/sources", { source: { ...source(), source_name: name } });
+      const target = `{host: ${name}.test, port: 3306, user: root}`;
+      const yaml = `{name: oat, task-mode: all, target-database: ${target}, mysql-instances: [{source-id: ${name}}]}`;
+      const body = JSON.stringify({ task: yaml, createOnly: true });
+      expect(await (await fetch(`${base}/apis/v1alpha1/tasks`, { method: "POST", body })).text()).toContain('"result": true');
+    }
+    const inStage = (stage: string) => ({ body: { data: [{ stage }, { stage }] } });
+    await expect.poll(() => api("GET", "/tasks/oat/status")).toMatchObject(inStage("Stopped"));
+    const steps = vi.fn(async () => {});
+    onStartStep = steps;
+    onTestFinished(() => void (onStartStep = async () => {}));
+    expect((await api("POST", "/tasks/oat/start", { remove_meta: true, source_name_list: ["one", "three"] })).status).toBe(400);
+    expect((await api("POST", "/tasks/oat/start", { remove_meta: true })).status).toBe(200);
+    expect(steps, "the prechecks and the removal of checkpoints, for each target").toHaveBeenCalledTimes(4);
+    await expect.poll(() => api("GET", "/tasks/oat/status")).toMatchObject(inStage("Running"));
+    for (const path of ["/tasks/oat?force=true&keep_meta=true", "/sources/one", "/sources/two"])
+      expect((await api("DELETE", path)).status).toBe(204);
   });
 
   test("keeps the end that `--until` has given a task", async () => {

@@ -121,19 +121,18 @@ async function startTask(request: ApiRequest, context: ApiContext): Promise<obje
     await ask(context, "OperateTask", { op: "Resume", name, sources }, request.signal);
     return startAnswer(request, found);
   }
-  // Another start point, or an empty one: the task is made again from its own configuration, and what does not start is kept as stopped.
   if (present.some(({ status }) => stagesOfRunning.has(status.stage)))
     throw dmErrors.openapiCommon([`task ${name} have running subtasks, please stop them first`]);
   const [silent] = present.filter(({ source }) => !source.result);
   if (silent !== undefined) throw dmErrors.taskCannotStart([name, `no worker answers for source ${silent.source.sourceStatus?.source}`]);
-  const options = { sources, removeMeta, startTime, safeModeDuration };
-  const found = textField(await ask(context, "StartTask", { task: yaml, replaces: true, ...options }, request.signal), "checkResult");
-  return startAnswer(request, found.startsWith(checkHead) ? found : "");
+  const answer = await ask(context, "RestartTask", { name, sources, removeMeta, startTime, safeModeDuration }, request.signal);
+  const found = (answer["checkResults"] as readonly string[]).filter((text) => text.startsWith(checkHead));
+  return startAnswer(request, found.join("\n"));
 }
 
 /** Empty if the prechecks pass without a warning, or cannot run. */
 async function findings(context: ApiContext, yaml: string, signal: AbortSignal): Promise<string> {
-  const text = textField(await context.service.CheckTask({ task: yaml }, signal), "msg");
+  const text = textField(await context.service.CheckTask({ task: yaml, errCnt: 10, warnCnt: 10 }, signal), "msg");
   return text.includes(checkHead) ? text.slice(text.indexOf(checkHead)) : "";
 }
 

@@ -40,6 +40,7 @@ service Master {
   rpc UpdateValidation (UpdateValidationRequest) returns (UpdateValidationResponse);
   rpc RepairValidation (RepairValidationRequest) returns (RepairValidationResponse);
   rpc ClearValidationWarnings (ClearValidationWarningsRequest) returns (ClearValidationWarningsResponse);
+  rpc RestartTask (RestartTaskRequest) returns (RestartTaskResponse);
   rpc Cutover (CutoverRequest) returns (CutoverResponse);
   rpc Encrypt (EncryptRequest) returns (EncryptResponse);
   rpc ListTaskConfigs (Empty) returns (ListTaskConfigsResponse);
@@ -91,6 +92,8 @@ message StartTaskRequest {
   bool isImport = 1011;
 }
 message StartTaskResponse { bool result = 1; string msg = 2; repeated CommonWorkerResponse sources = 3; string checkResult = 4; }
+message RestartTaskRequest { string name = 1; repeated string sources = 2; bool removeMeta = 3; string startTime = 4; string safeModeDuration = 5; }
+message RestartTaskResponse { bool result = 1; string msg = 2; repeated CommonWorkerResponse sources = 3; repeated string checkResults = 4; }
 message OperateTaskRequest { TaskOp op = 1; string name = 2; repeated string sources = 3; }
 message OperateTaskResponse { TaskOp op = 1; bool result = 2; string msg = 3; repeated CommonWorkerResponse sources = 4; }
 message UpdateTaskRequest {

@@ -3,7 +3,7 @@ import { masterWire, wireSchema, workerWire } from "./wire.ts";
 
 describe("wire", () => {
   test("has every documented call", () => {
-    expect(masterWire.methods.size).toBe(33);
+    expect(masterWire.methods.size).toBe(34);
     expect(workerWire.methods.size).toBe(12);
   });
 

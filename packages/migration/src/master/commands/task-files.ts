@@ -14,7 +14,7 @@ import { sourcesOfTask, workerOf } from "../core/scheduler.ts";
 import type { Leader } from "../leader.ts";
 import { recordOrigins } from "../record-origins.ts";
 import { refuseCutOver } from "../refuse-cut-over.ts";
-import { answering, checkedDuration, checkedStartTime, latched, list, taskError, text } from "../request.ts";
+import { answering, checkedStartTime, latched, list, startArguments, taskError, text } from "../request.ts";
 import type { MasterService, ServiceContext } from "../service-context.ts";
 import { chosen, clusterSubtasks, sourcesOf, subtasksOf } from "../stored-configs.ts";
 import type { WorkerQuestions } from "../worker-questions.ts";
@@ -22,6 +22,7 @@ import type { WorkerQuestions } from "../worker-questions.ts";
 export function taskFileCommands(
   context: ServiceContext,
   questions: WorkerQuestions,
+  latches: Set<string>,
 ): Pick<MasterService, "StartTask" | "UpdateTask" | "CheckTask"> {
   const { cipher, parts } = context;
   const { ask, waitForStage } = questions;
@@ -38,67 +39,42 @@ export function taskFileCommands(
     const withEnd = (each: SubtaskConfig) => ({ ...each, until: present.find(({ sourceId }) => sourceId === each.sourceId)?.until });
     return { ...admitted, stored: admitted.stored.map(withEnd), ready: admitted.ready.map(withEnd) };
   };
-  const expectShards = async (leader: Leader, ready: readonly SubtaskConfig[], signal: AbortSignal) => {
-    const [first] = ready;
-    if (first === undefined || !hasLocks(first)) return;
-    const sources = new Set([...ready.map(({ sourceId }) => sourceId), ...sourcesOfTask(leader.state, first.name)]);
-    await expectSources(context.world, first, [...sources], signal);
-  };
-  const subtasksIn = (leader: Leader, except?: string) => clusterSubtasks(leader.state, (password) => cipher.decrypt(password), except);
-  /** Leaves the task as if it had just been created, so that nothing is lost if its start fails. */
-  const resetTask = async (leader: Leader, task: string, signal: AbortSignal) => {
-    const sources = sourcesOfTask(leader.state, task);
-    await leader.apply({ kind: "forgetRuns", task, sources });
-    await leader.apply({ kind: "setStage", task, sources, stage: "Stopped" });
-    const answers = await Promise.all(sources.map((source) => waitForStage(leader, task, source, "Stop", signal)));
-    const failed = answers.find(({ result }) => !result);
-    if (failed !== undefined) throw dmErrors.taskCannotStart([task, failed.msg]);
-  };
-  const latches = new Set<string>();
+  const subtasksIn = (leader: Leader) => clusterSubtasks(leader.state, (password) => cipher.decrypt(password));
 
   return {
     StartTask: answering(
       async (request, signal) => {
         const leader = await context.leader();
-        // Only the OpenAPI's handlers can set it, to start a stored task anew.
-        const replaces = request["replaces"] === true;
-        const { task, stored, ready } = (replaces ? admitAgain : admit)(leader, request);
-        const startTime = checkedStartTime(request);
-        const safeModeDuration = checkedDuration(request, "safeModeDuration");
+        const { task, stored, ready } = admit(leader, request);
+        const cliArgs = startArguments(request);
+        const startTime = text(request, "startTime");
         return latched(latches, task.name, "starting the task", async () => {
           const wanted = list(request, "sources");
           const { subtasks: named, unknown } = chosen(stored, wanted);
           const subtasks = withUntil(named, text(request, "until"));
           const clear = ready.filter((each) => subtasks.some((other) => other.sourceId === each.sourceId));
-          const failures = unknown.map(
-            (source): CommonWorkerResponse => ({ result: false, msg: "source not found in task's config", source, worker: "" }),
-          );
+          const failures = unknown.map(foreignSource);
           if (subtasks.length === 0) return { result: true, msg: "", sources: failures, checkResult: "" };
           const removesMeta = request["removeMeta"] === true || task.shape["remove-meta"];
           if (request["isImport"] === true && !removesMeta) await refuseCutOver(context.world, clear, signal);
-          const others = subtasksIn(leader, replaces ? task.name : undefined);
+          const others = subtasksIn(leader);
           const check = await parts.checkTask(clear, { errorCount: 10, warnCount: 10, startTime, removesMeta, ...others, signal });
           if (!check.passed) return { result: false, msg: "", sources: [], checkResult: check.text };
           for (const each of withUntil(clear, text(request, "until"))) await checkUntil(context.world, each, signal);
-          if (replaces) await resetTask(leader, task.name, signal);
-          const present = replaces ? [] : sourcesOfTask(leader.state, task.name);
+          const present = sourcesOfTask(leader.state, task.name);
           if (removesMeta) {
             if (present.length > 0) throw dmErrors.subtasksExist([task.name, present]).with({ annotate: "while remove-meta is true" });
             for (const subtask of clear.slice(0, 1)) await parts.removeMeta(subtask, signal);
           }
-          await expectShards(leader, ready, signal);
+          await expectShards(context, leader, ready, signal);
           const fresh = subtasks.filter(({ sourceId }) => !present.includes(sourceId));
           const starting = clear.filter((each) => fresh.some(({ sourceId }) => sourceId === each.sourceId));
           if (startTime === "" && request["createOnly"] !== true) await recordOrigins(context, starting, signal);
           await leader.apply({
             kind: "addSubtasks",
-            replaces,
             subtasks: subtasks.map((each) => ({ source: each.sourceId, task: task.name, toml: subtaskToToml(each) })),
             stage: request["createOnly"] === true ? "Stopped" : "Running",
-            cliArgs:
-              startTime === "" && safeModeDuration === ""
-                ? null
-                : { start_time: startTime, safe_mode_duration: safeModeDuration, wait_time_on_stop: "" },
+            cliArgs,
           });
           if (request["createOnly"] === true)
             return { result: true, msg: task.warnings.join("; "), sources: failures, checkResult: check.text };
@@ -129,19 +105,14 @@ export function taskFileCommands(
           signal,
         });
         if (!check.passed) return { result: false, msg: "", sources: [], checkResult: check.text };
-        const sources: CommonWorkerResponse[] = unknown.map((source) => ({
-          result: false,
-          msg: "source not found in task's config",
-          source,
-          worker: "",
-        }));
+        const sources = unknown.map(foreignSource);
         if (request["inPlace"] === true) {
           const update = () => updateInPlace({ context, questions, leader, signal }, { task, stored, ready }, request);
           sources.push(...(await latched(latches, task.name, "updating the task", update)));
           const msg = request["dryRun"] === true ? "dry run: nothing was changed" : "";
           return { result: sources.every(({ result }) => result), msg, sources, checkResult: check.text };
         }
-        await expectShards(leader, ready, signal);
+        await expectShards(context, leader, ready, signal);
         for (const subtask of subtasks) {
           const toml = subtaskToToml(subtask);
           const worker = workerOf(leader.state, subtask.sourceId) ?? "";
@@ -183,4 +154,19 @@ export function taskFileCommands(
       taskError,
     ),
   };
+}
+
+export const foreignSource = (source: string): CommonWorkerResponse => ({
+  result: false,
+  msg: "source not found in task's config",
+  source,
+  worker: "",
+});
+
+/** Call before a merging task's subtasks run, so that none of them resolves a lock without the others. */
+export async function expectShards({ world }: ServiceContext, leader: Leader, ready: readonly SubtaskConfig[], signal: AbortSignal) {
+  const [first] = ready;
+  if (first === undefined || !hasLocks(first)) return;
+  const sources = new Set([...ready.map(({ sourceId }) => sourceId), ...sourcesOfTask(leader.state, first.name)]);
+  await expectSources(world, first, [...sources], signal);
 }

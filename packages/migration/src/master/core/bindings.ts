@@ -1,7 +1,7 @@
 /** The rules that pair sources with workers. */
 
 import type { Operation } from "@skein/metastore";
-import { encode, keys } from "../../wire/keys.ts";
+import { type CliArgsValue, encode, keys } from "../../wire/keys.ts";
 import { type Stage, stageNumbers } from "../../wire/messages.ts";
 import { type Draft, draftOf, type SchedulerState, setNested, workerOf, workerStage } from "./scheduler-state.ts";
 
@@ -32,7 +32,9 @@ export class Work {
     return { state: this.draft, operations: lastPerKey(this.operations), notes: this.notes };
   }
 
-  putStage(source: string, task: string, stage: Stage): void {
+  putStage(source: string, task: string, stage: Stage, cliArgs: CliArgsValue | null = null): void {
+    // Before the stage, so that anyone who sees the stage finds them.
+    if (cliArgs !== null) this.operations.push({ op: "put", key: keys.cliArgs(task, source), value: encode.cliArgs(cliArgs) });
     setNested(this.draft.stages, source, task, stage);
     this.operations.push({
       op: "put",

@@ -53,9 +53,9 @@ export type SchedulerEvent =
       readonly subtasks: readonly NewSubtask[];
       readonly stage: Stage;
       readonly cliArgs: CliArgsValue | null;
-      /** Also those that exist. */
-      readonly replaces?: boolean;
     }
+  /** Starts subtasks that exist. */
+  | { readonly kind: "runSubtasks"; readonly task: string; readonly sources: readonly string[]; readonly cliArgs: CliArgsValue | null }
   | { readonly kind: "updateSubtasks"; readonly subtasks: readonly NewSubtask[] }
   | { readonly kind: "setStage"; readonly task: string; readonly sources: readonly string[]; readonly stage: Stage }
   /** `forgetRuns` keeps the configurations. A stage must follow, which the worker takes for a new task's. */
@@ -175,23 +175,28 @@ export function step(state: SchedulerState, event: SchedulerEvent): Decision {
     case "addSubtasks": {
       const tasks = new Set(event.subtasks.map((each) => each.task));
       if (tasks.size > 1) throw dmErrors.subtasksMixed([[...tasks].toSorted()]);
-      const fresh = event.subtasks.filter((each) => event.replaces === true || draft.subtasks.get(each.source)?.has(each.task) !== true);
+      const fresh = event.subtasks.filter((each) => draft.subtasks.get(each.source)?.has(each.task) !== true);
       if (fresh.length === 0 && event.subtasks.length > 0) {
         const sources = event.subtasks.map((each) => each.source).toSorted();
         throw dmErrors.subtasksExist([[...tasks].join(""), sources]);
       }
-      const unbound = fresh.map((each) => each.source).filter((source) => workerOf(draft, source) === null);
-      if (unbound.length > 0) throw dmErrors.sourcesNotBound([unbound.toSorted()]);
+      requireWorkers(
+        draft,
+        fresh.map((each) => each.source),
+      );
       for (const each of fresh) {
         setNested(draft.subtasks, each.source, each.task, each.toml);
-        // Write the flags and configuration before the stage, so that anyone who sees the stage finds them.
+        // Write the configuration before the stage, so that anyone who sees the stage finds it.
         operations.push({ op: "put", key: keys.subtask(each.source, each.task), value: each.toml });
-        if (event.cliArgs !== null)
-          operations.push({ op: "put", key: keys.cliArgs(each.task, each.source), value: encode.cliArgs(event.cliArgs) });
-        work.putStage(each.source, each.task, event.stage);
+        work.putStage(each.source, each.task, event.stage, event.cliArgs);
       }
       break;
     }
+    case "runSubtasks":
+      requireSubtasks(draft, event.task, event.sources);
+      requireWorkers(draft, event.sources);
+      for (const source of event.sources) work.putStage(source, event.task, "Running", event.cliArgs);
+      break;
     case "updateSubtasks":
       for (const each of event.subtasks) {
         if (draft.subtasks.get(each.source)?.has(each.task) !== true) throw dmErrors.subtasksMissing([each.task]);
@@ -270,6 +275,11 @@ export function checkTransfer(state: SchedulerState, source: string, worker: str
   if (stage === "relay" && relayed !== source) throw dmErrors.transferRelay([worker, relayed]);
   if (stage !== "free" && stage !== "relay") throw dmErrors.workerTransformation([worker, stage, "bound"]);
   return from;
+}
+
+function requireWorkers(state: SchedulerState, sources: readonly string[]): void {
+  const unbound = sources.filter((source) => workerOf(state, source) === null);
+  if (unbound.length > 0) throw dmErrors.sourcesNotBound([unbound.toSorted()]);
 }
 
 function requireSubtasks(state: SchedulerState, task: string, sources: readonly string[]): void {
