@@ -8,7 +8,7 @@ import type { Route } from "../filter/core/router.ts";
 import { routedTables, selectionOf } from "../filter/core/table-selection.ts";
 import { splitTables } from "../live/core/scopes.ts";
 import { loadScopes } from "../live/saved-scopes.ts";
-import { hasRows, metaName } from "../live/servers.ts";
+import { globalCheckpoint, hasRows, metaName } from "../live/servers.ts";
 import { tableName } from "../shard/core/group.ts";
 import type { NameFolding } from "../sync/server-defaults.ts";
 import { keysFromOutside, readForeignKeys } from "../target/foreign-keys.ts";
@@ -161,8 +161,7 @@ export async function presentStartRisks(origin: Source, target: Connection, sign
 
 /** Whether the task already replicates the tables that online tools are changing. A copy would take their shadows for ordinary tables. */
 export async function followsTools({ subtask, shadowTables }: Source, target: Connection, signal: AbortSignal): Promise<boolean> {
-  const rows = `${metaName(subtask, "syncer_checkpoint")} WHERE id = ${quoteText(subtask.sourceId)} AND is_global = 1`;
-  if ((await hasRowsIfTold(target, rows, signal)) !== true) return false;
+  if ((await hasRowsIfTold(target, globalCheckpoint(subtask, subtask.sourceId), signal)) !== true) return false;
   const used = await loadScopes(target, subtask, "used_scope", signal);
   const { filter } = splitTables([...used, ...(await loadScopes(target, subtask, "former_scope", signal))], subtask).kept;
   return used.length > 0 && shadowTables.every(({ schema, realTable }) => filter.tableAllowed(schema, realTable));

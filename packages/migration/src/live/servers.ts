@@ -1,6 +1,6 @@
 /** Connections of their own for questions to a task's servers, so that a blocked unit does not block them. */
 import type { World } from "@skein/base";
-import { type Connection, openConnection, quoteTable } from "@skein/mysql";
+import { type Connection, openConnection, quoteTable, quoteText } from "@skein/mysql";
 import type { DbConfig, SubtaskConfig } from "../config/subtask-config.ts";
 import { endpointOf } from "../endpoint.ts";
 import { textLiteral } from "../target/core/meta-tables.ts";
@@ -11,6 +11,10 @@ export const connect = (world: World, server: DbConfig, signal: AbortSignal): Pr
 
 /** Quoted for the connections of this file. */
 export const metaName = ({ metaSchema, name }: SubtaskConfig, suffix: string): string => quoteTable(metaSchema, `${name}_${suffix}`);
+
+/** For `hasRows`. `id` is a source's, or that of tables which are being added. */
+export const globalCheckpoint = (config: SubtaskConfig, id: string): string =>
+  `${metaName(config, "syncer_checkpoint")} WHERE id = ${quoteText(id)} AND is_global = 1`;
 
 /** Null if the table or its schema does not exist. NULL values become "". */
 export async function rowsIfThere(connection: Pick<Connection, "query">, sql: string, signal: AbortSignal): Promise<string[][] | null> {

@@ -8,7 +8,7 @@ import type { TableSelection } from "../filter/core/table-selection.ts";
 import { isCascading } from "../sync/core/foreign-key-roles.ts";
 import type { Split } from "./core/scopes.ts";
 import { addedIdPrefix } from "./saved-scopes.ts";
-import { hasRows, metaName, rowsIfThere } from "./servers.ts";
+import { globalCheckpoint, hasRows, metaName, rowsIfThere } from "./servers.ts";
 
 export interface Servers {
   readonly source: Connection;
@@ -72,7 +72,7 @@ export async function surveyAdded(servers: Servers, split: Split): Promise<(Rout
 }
 
 export const hasCheckpoint = ({ target, config, signal }: Servers, id: string): Promise<boolean> =>
-  hasRows(target, `${metaName(config, "syncer_checkpoint")} WHERE id = ${quoteText(id)} AND is_global = 1`, signal);
+  hasRows(target, globalCheckpoint(config, id), signal);
 
 const ownIds = (config: SubtaskConfig) => `(id = ${quoteText(config.sourceId)} OR id LIKE '${addedIdPrefix(config)}%')`;
 

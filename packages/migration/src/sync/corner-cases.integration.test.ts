@@ -500,3 +500,17 @@ test("a dropped partition loses its rows, whatever the target's old_alter_table 
     await mysql.sql("SET GLOBAL old_alter_table = 0");
   }
 });
+
+test("a source that shows the default row format, and a target that passes over missing tables", async () => {
+  await Promise.all([mysql.sql("SET GLOBAL show_create_table_verbosity = ON"), other.sql("SET GLOBAL sql_if_exists = ON")]);
+  try {
+    const history = { copied: "CREATE TABLE t (id INT PRIMARY KEY); CREATE TABLE u LIKE t", logged: "ALTER TABLE u ADD v INT" };
+    await prepare(mysql, mysql8, history);
+    expect(JSON.stringify(await mysql8.sql("SHOW CREATE TABLE d.t"))).not.toContain("ROW_FORMAT");
+    const config = await prepare(mariadb, other, history);
+    await other.sql("DROP TABLE d.u");
+    await expect(catchUp(config)).rejects.toThrow("Table 'd.u' doesn't exist");
+  } finally {
+    await Promise.all([mysql.sql("SET GLOBAL show_create_table_verbosity = DEFAULT"), other.sql("SET GLOBAL sql_if_exists = DEFAULT")]);
+  }
+});

@@ -71,12 +71,13 @@ export async function checkTool(
 ) {
   const { flavor, tables } = options;
   const isDue = tables.isWanted(table.schema, table.name) && !tables.isCopied(table.schema, table.name, event.end);
-  for (const sql of isDue ? ddls : []) {
+  const parsed = ddls.map((sql) => ({ sql, statements: parseAsServer(sql, options) }));
+  for (const { sql, statements } of isDue ? parsed : []) {
     const outline = outlineStatement(sql, { flavor });
     if (outline !== null) await refuseOwnValues(options, outline, table, signal);
-    await refuseSharedAlter(options, table, parseAsServer(sql, options), { ...event, sql }, signal);
+    await refuseSharedAlter(options, table, statements, { ...event, sql }, signal);
   }
-  const statements = ddls.flatMap((sql) => parseAsServer(sql, options));
+  const statements = parsed.flatMap((each) => each.statements);
   await refuseAlterOfFilteredRows(options, table, () => statements, event, signal);
   if (isDue && !options.steps.isRepeat) await warnOfPresentColumns(options, table, statements, event, signal);
   await checkToolValues(options, { table, shadow: { schema: ghostSchema, name: ghostTable }, statements }, event, signal);
