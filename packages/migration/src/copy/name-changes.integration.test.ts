@@ -121,6 +121,19 @@ describe.each([
     expect(await migrate("all", "ALTER TABLE z ADD n INT AS (v + 1); ALTER TABLE y ALTER v SET DEFAULT 1")).toBe(3);
   });
 
+  test("a table may go while the copy waits for its lock", async () => {
+    const logged = "CREATE TABLE t (v INT) ENGINE MyISAM; CREATE TABLE u LIKE t; INSERT u VALUES (1)";
+    const config = await prepare(source, target, { copied: "DO 0", logged });
+    await using holder = await openSource(world, config.from, never);
+    await holder.execute("LOCK TABLES d.t WRITE", never);
+    const copying = copyWith({ ...config, mode: "all", name: "locked", meta: null });
+    const waits = "SELECT 1 FROM information_schema.PROCESSLIST WHERE INFO LIKE 'LOCK TABLES%' AND STATE LIKE '%metadata lock'";
+    await expect.poll(() => source.sql(waits), { timeout: 30_000 }).toHaveLength(1);
+    await holder.execute("DROP TABLE d.t", never);
+    await copying;
+    expect(await target.sql("SELECT v FROM d.u")).toEqual([{ v: "1" }]);
+  });
+
   // MariaDB's FLUSH TABLES does not wait.
   if (release === "mysql-8")
     test("a copy of locked tables ends although FLUSH TABLES waits for its lock", async () => {

@@ -9,6 +9,7 @@
 import { type Connection } from "@skein/mysql";
 import { readGrants } from "../check/source-facts.ts";
 import { dmErrors } from "../errors.ts";
+import { isMissingTable } from "../target/target-errors.ts";
 import { type CopyRun, type CopyTable, isMerged, move, referenceKey } from "./copy-run.ts";
 import { chunkKey } from "./core/chunk-plan.ts";
 import type { Consistency } from "./core/extra-args.ts";
@@ -125,21 +126,25 @@ export async function openSnapshots(
     await using control = await sourceWork(() => openSource(run.world, run.config.from, signal), signal);
     await sourceWork(() => admit(control, signal), signal);
     const before = await readDefinitions(tables, control, signal);
+    const isChanged = (now: typeof before) => tables.some((table) => !now.get(table) || now.get(table)?.text !== before.get(table)?.text);
     const moves = await sourceWork(() => countEndedMoves(control, signal), signal);
     const opening = isLocked
       ? openLocked(run.world, run.config, tables, signal)
       : openSnapshot(run.world, run.config, { consistency: consistency ?? "auto", connections, tables, usesSavepoints: isOffered }, signal);
-    await using opened = await opening.catch((error: unknown) => {
+    const opened = await opening.catch(async (error: unknown) => {
+      if (isMissingTable(error) && isChanged(await readDefinitions(tables, control, signal))) return "changed" as const;
       if (!isOffered || !dmErrors.dumpGlobalLock.is(error)) throw error;
       run.world.log.warn("the source cannot be locked, so tables with a key are read without a snapshot", { task: run.config.name, error });
       run.wantsOneMoment = false;
       return null;
     });
     if (opened === null) return;
+    if (opened === "changed") continue;
+    await using _ = opened;
     for (const connection of opened.connections) await sourceWork(() => admit(connection, signal), signal);
     // A structure is that of the snapshot when it was the same before and after.
     const after = await readDefinitions(tables, isLocked ? (opened.connections[0] as Connection) : control, signal);
-    if (tables.some((table) => !after.get(table) || after.get(table)?.text !== before.get(table)?.text)) continue;
+    if (isChanged(after)) continue;
     const shared = new SharedSnapshot(opened);
     const changes = new NameChanges(run, opened.position, moves);
     for (const table of tables) {
