@@ -1,6 +1,6 @@
 /** Compares a table as the source and the target show it now. Their sessions must be in "bytes" mode and one time zone. */
 import { type CodedError, isCodedError } from "@skein/base";
-import { type Connection, parseCreateTable, quoteTable, type TableDefinition } from "@skein/mysql";
+import { type Connection, outlineStatement, parseCreateTable, quoteTable, renameInText, type TableDefinition } from "@skein/mysql";
 import { exactFloatDefaults } from "../copy/float-defaults.ts";
 import { dmErrors } from "../errors.ts";
 import { withoutExtracted } from "../extracted/core/columns.ts";
@@ -52,7 +52,7 @@ export async function compareDefinition(
   const there = withoutExtracted(other.definition, route);
   // The old side may have several that MySQL replaces by the same one.
   const formerCollations = former?.filter((collation) => other.text.includes(collation));
-  const differences = definitionDifferences(own.definition, there, {
+  const differences = definitionDifferences(withRoutedSequences(own, router), there, {
     source: own.flavor,
     target: target.isTiDB ? "tidb" : target.flavor,
     formerCollations,
@@ -66,6 +66,16 @@ export async function compareDefinition(
   if (differences.length === 0 && own.flavor === target.flavor && !target.isTiDB)
     differences.push(...keyOrderDifferences(own.text, other.text));
   return { there, warning: differences.length === 0 ? null : differs(differences) };
+}
+
+function withRoutedSequences({ flavor, text, definition }: Shown, router: Router): TableDefinition {
+  if (!/\b(?:next|last|set)val\(/.test(text)) return definition;
+  const routed = renameInText(text, outlineStatement(text, { flavor })?.names ?? [], ({ role, schema = definition.schema, name }) => {
+    if (role !== "sequence") return null;
+    const route = router.route(schema, name);
+    return quoteTable(route.schema, route.table);
+  });
+  return parseCreateTable(routed, { flavor, schema: definition.schema });
 }
 
 /** In the digits that servers do not print. */

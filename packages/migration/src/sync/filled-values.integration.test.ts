@@ -1,7 +1,7 @@
 /** Counters, sequences and defaults, which the target continues or fills in by itself. */
 import { type DatabaseServer } from "@skein/servers";
 import { afterAll, beforeAll, expect, test } from "vitest";
-import { catchUp, prepare } from "./testing/history.ts";
+import { catchUp, doubtsOf, prepare } from "./testing/history.ts";
 import { startLeanServers } from "./testing/lean-servers.ts";
 
 const servers = new AsyncDisposableStack();
@@ -32,6 +32,16 @@ test.each([
   const logged = `${refills}; SET timestamp = @@timestamp + ${later}; INSERT s VALUES (${state}, 1, 1, 10, 0, 0)`;
   await catchUp(await prepare(mariadb, other, { copied: "CREATE SEQUENCE s CACHE 10 MAXVALUE 99999", logged }));
   expect(await other.sql("SELECT next_not_cached_value n FROM d.s")).toEqual([{ n: next }]);
+});
+
+test("a default follows its sequence's route, and is reported only if it names another one", async () => {
+  const logged = "CREATE SEQUENCE s; CREATE TABLE t (id INT PRIMARY KEY DEFAULT NEXT VALUE FOR s)";
+  const usual = await prepare(mariadb, other, { copied: "DO 0", logged });
+  const noExtracts = { extractTable: null, extractSchema: null, extractSource: null };
+  const config = { ...usual, routes: [{ schemaPattern: "d", tablePattern: "s", targetSchema: "d", targetTable: "ids", ...noExtracts }] };
+  expect(await doubtsOf(config)).toEqual([]);
+  await other.sql("CREATE SEQUENCE d.s; ALTER TABLE d.t ALTER id SET DEFAULT NEXTVAL(d.s)");
+  expect(await doubtsOf(config)).toMatchObject([{ code: 26107 }]);
 });
 
 test("a FLOAT's default that a partial row image omits keeps its value in a DOUBLE", async () => {
