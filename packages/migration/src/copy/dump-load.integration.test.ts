@@ -284,6 +284,19 @@ describe.each([
     expect(await target.sql("SELECT warning FROM dm_meta.t_row_warning")).toEqual([{ warning: expect.stringContaining("on a replica") }]);
   });
 
+  test("of another tool raise a warning if replication may double the rows of a table that no snapshot covers", async () => {
+    await dumpAnew();
+    const files = {
+      metadata: "Started dump at: 2026-01-01 00:00:00\nSHOW MASTER STATUS:\n\tLog: bin.000001\n\tPos: 4\n",
+      "d.log-schema.sql": "CREATE TABLE log (a INT) ENGINE=MyISAM;",
+      "d.keyed-schema.sql": "CREATE TABLE keyed (a INT PRIMARY KEY) ENGINE=MyISAM;",
+    };
+    for (const [name, text] of Object.entries(files)) await writeFile(join(folder, "dump", name), text);
+    await using unit = createLoadUnit(world, config({ mode: "load&sync" }), { worker: "w" });
+    await unit.run(never);
+    expect(unit.status()).toMatchObject({ load: { warnings: [{ code: 36173, detail: expect.stringContaining("`d`.`log`") }] } });
+  });
+
   const loadForeignTable = async (columns: string, inserts: string) => {
     await dumpAnew();
     const files = {

@@ -18,6 +18,7 @@ import { openTarget, type Target } from "../target/target.ts";
 import type { Pace, Unit, UnitStatus } from "../unit.ts";
 import { claimPlans } from "./copy-plans.ts";
 import { createCopyStore, createCopyTables, saveAll } from "./copy-store.ts";
+import { chunkKey } from "./core/chunk-plan.ts";
 import { type DumpMetadata, isOfReplica, isOwnDump, parseMetadata } from "./core/dump-files.ts";
 import { inexactValues } from "./core/inexact-values.ts";
 import { etaSeconds, RateMeter } from "./core/rate.ts";
@@ -332,6 +333,11 @@ class LoadUnit implements Unit {
       const warn = (key: string, error: CodedError) =>
         storeWarning({ world: this.#world, target, config: this.#config }, `${name} ${key}`, error, signal);
       for (const { key, reason } of inexactValues(definition, isOwn)) await warn(key, dmErrors.rowsInDoubt([name, reason]));
+      if (!isOwn && this.#config.mode === "load&sync" && isReadLive(definition) && chunkKey(definition, this.#flavor) === null)
+        await warn(
+          "moment",
+          dmErrors.rowsInDoubt([name, "it has neither a key nor transactions, and the dump does not say that it was locked"]),
+        );
       // Only here is it known that the target's default comes from the printed one.
       for (const risk of place.isNew ? defaultRisks(definition) : []) await warn(risk.detail, risk);
       if (isOwn || this.#flavor !== "mysql") continue;
@@ -370,9 +376,12 @@ class LoadUnit implements Unit {
   }
 }
 
+/** No snapshot holds its rows still. */
+const isReadLive = (definition: TableDefinition): boolean => tableKind(definition) === "table" && lacksTransactions(definition);
+
 /** The table's rows may have changes up to here. */
 function readUntil({ position, after, afterOtherEngines }: DumpMetadata, definition: TableDefinition): Position {
-  return (tableKind(definition) === "table" && lacksTransactions(definition) ? afterOtherEngines : null) ?? after ?? position;
+  return (isReadLive(definition) ? afterOtherEngines : null) ?? after ?? position;
 }
 
 /** Not stored: if the task goes on to replicate, that brings the tables to one moment. */
