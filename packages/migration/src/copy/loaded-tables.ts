@@ -125,7 +125,11 @@ async function readDefinitions({ config, folder, files, target, flavor, warnOfFi
     const shown = shownTable(create);
     // MariaDB treats a reference system as a label. MySQL would enforce it and refuse rows.
     const text = target.flavor === "mariadb" ? shown : shown.replaceAll(/ \/\*M! REF_SYSTEM_ID=\d+ \*\//g, "");
-    found.push({ schema, table, create: text, definition: parseCreateTable(text, { schema, flavor }) });
+    const definition = parseCreateTable(text, { schema, flavor });
+    // As a server prints it under NO_TABLE_OPTIONS.
+    if (!/\b(?:CHARSET|CHARACTER SET|COLLATE)\b/i.test(text) && definition.columns.some(({ type }) => typeof type.charset === "string"))
+      await warnOfFile(name, "names no character set, so the table's text may be misread");
+    found.push({ schema, table, create: text, definition });
   }
   if (config.mode === "load" && found.length === 0 && defined.size > 0)
     throw dmErrors.loadRun([], new Error(`the task's block-allow-list has none of the tables in ${folder.path}`));

@@ -73,7 +73,7 @@ export const commonErrors = {
   dumpLocationMissing: functional(
     11123,
     (file: string) => `no binlog position found in dump metadata file ${file}`,
-    "Please check the log of the dump, and that the source writes a binlog.",
+    "Please check the log of the dump, and that the source writes a binlog. If the file has the position in another form, write it as the lines `SHOW MASTER STATUS:`, `Log: FILE`, `Pos: OFFSET` and `GTID: SET`.",
     { level: "low", scope: "upstream" },
   ),
   emptyMasterStatus: functional(
