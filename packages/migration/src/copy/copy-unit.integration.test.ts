@@ -501,6 +501,36 @@ describe.each([
     expect(await target.sql("SELECT v FROM d.t ORDER BY id")).toEqual([{ v: "own" }, { v: "b" }]);
   });
 
+  describe.each(["all", "full"] as const)("a column that is widened after it has stopped a copy in mode %s", (mode) => {
+    const prepareWith = async (value: string) => {
+      await clean(source, target);
+      await source.sql(`CREATE DATABASE d; CREATE TABLE d.t (id INT PRIMARY KEY, v DECIMAL(9,4)); INSERT d.t VALUES (1, ${value})`);
+      await target.sql("CREATE DATABASE d; CREATE TABLE d.t (id INT PRIMARY KEY, v DECIMAL(9,2))");
+      return subtask(source, target, { mode });
+    };
+    const narrow = { code: 34019, rawCause: expect.stringContaining("too narrow") };
+    const warnings = () => target.sql("SELECT warning FROM dm_meta.t_row_warning WHERE warning LIKE '%36173%'");
+
+    test("gets all digits", async () => {
+      const config = await prepareWith("1.2345");
+      for (const _ of ["begun", "resumed"]) await expect(copy(config)).rejects.toMatchObject(narrow);
+      await target.sql("ALTER TABLE d.t MODIFY v DECIMAL(9,4)");
+      await copy(config);
+      expect(await target.sql("SELECT v FROM d.t")).toEqual([{ v: "1.2345" }]);
+    });
+
+    test("keeps a warning if rows were copied before", async () => {
+      const config = await prepareWith("1.23");
+      await copy(config);
+      await target.sql("UPDATE dm_meta.t_copy_table SET state = 'copying', high_file = NULL");
+      await source.sql("UPDATE d.t SET v = 1.2345");
+      await expect(copy(config)).rejects.toMatchObject(narrow);
+      await target.sql("ALTER TABLE d.t MODIFY v DECIMAL(9,4)");
+      await copy(config);
+      expect(await warnings()).toHaveLength(1);
+    });
+  });
+
   test("a shard notices lost digits although it set out to create the table itself", async () => {
     await clean(source, target);
     await source.sql("CREATE DATABASE d; CREATE TABLE d.s1 (v DECIMAL(5,1)); CREATE TABLE d.s2 (v DECIMAL(6,3))");

@@ -2,12 +2,11 @@
 
 import type { Connection, Position } from "@skein/mysql";
 import { dmErrors } from "../errors.ts";
-import { hasLongTimestamps } from "../sync/server-defaults.ts";
 import { type CopyRun, type CopyTable, move, restartsMax, saveRow, type TableSnapshot } from "./copy-run.ts";
 import { chunkKey, remainingStretches } from "./core/chunk-plan.ts";
-import { lostDigits } from "./core/lost-digits.ts";
 import { needsOneMoment } from "./core/row-rules.ts";
 import { countEndedMoves, NameChanges } from "./name-changes.ts";
+import { refuseLostDigits } from "./narrow-columns.ts";
 import { endOfLog, lowWatermark, readDefinition, type SourceDefinition, SourceFailure, sourceTable } from "./source.ts";
 import { retried, type SourceLink, type SourceReader, sourceWork } from "./source-link.ts";
 import { hasLeftPlace, prepareTargetTable } from "./structures.ts";
@@ -24,7 +23,7 @@ export async function beginTable(run: CopyRun, table: CopyTable, link: SourceLin
   const connection = await link.get();
   const read = () => sourceWork(() => readDefinition(connection, schema, name, signal), signal);
   let before = await read();
-  if (await continueOrClear(run, table, before, signal)) return;
+  if (await continueOrClear(run, table, before, link, signal)) return;
   const moves = await sourceWork(() => countEndedMoves(connection, signal), signal);
   let low: Position;
   for (let tries = 1; ; tries++) {
@@ -43,12 +42,19 @@ export async function beginTable(run: CopyRun, table: CopyTable, link: SourceLin
   if (place === null) return move(table, { kind: "park" });
   const isTargetOurs = place.isNew || table.row.isTargetOurs;
   await saveRow(run, table, { state: "copying", low, high: null, definition: before.definition, isTargetOurs });
+  await refuseLostDigits(run, table, connection, signal);
   table.reading = planReading(run, table, { source: before, changes: new NameChanges(run, low, moves) }, key, place);
   move(table, { kind: "readInChunks", left: remainingStretches([]) });
 }
 
 /** Continues after the chunks that are in the target, or else removes what an earlier attempt left. True if it continues. */
-async function continueOrClear(run: CopyRun, table: CopyTable, source: SourceDefinition | null, signal: AbortSignal): Promise<boolean> {
+async function continueOrClear(
+  run: CopyRun,
+  table: CopyTable,
+  source: SourceDefinition | null,
+  link: SourceLink,
+  signal: AbortSignal,
+): Promise<boolean> {
   table.readIn = null;
   if (table.row.state === "copying" && source !== null) {
     const key = chunkKey(source.definition, run.flavor);
@@ -59,6 +65,7 @@ async function continueOrClear(run: CopyRun, table: CopyTable, source: SourceDef
       const done = await run.store.chunks(table.schema, table.table, signal);
       const place = await prepareTargetTable(run.target, source, table.route, signal, run);
       table.place = place;
+      await refuseLostDigits(run, table, await link.get(), signal);
       table.reading = planReading(run, table, { source, changes }, key, place);
       move(table, { kind: "readInChunks", left: remainingStretches(done) });
       return true;
@@ -67,24 +74,6 @@ async function continueOrClear(run: CopyRun, table: CopyTable, source: SourceDef
   }
   if (table.row.state === "waiting" && table.row.isTargetOurs) await clearTable(run, table, signal); // made by a worker that died right then
   return false;
-}
-
-/** Detects values that a narrower target column changes without an error. Even a new table may be narrower: another shard can win its CREATE. */
-async function refuseLostDigits(run: CopyRun, table: CopyTable, connection: Connection, signal: AbortSignal): Promise<void> {
-  const { definition } = table.row;
-  if (definition === null) return;
-  const hasShorterTimestamps = hasLongTimestamps(connection) && !hasLongTimestamps(run.target);
-  const place = table.place ?? (await prepareTargetTable(run.target, { definition, create: "" }, table.route, signal, run));
-  for (const { column, condition } of lostDigits(definition, place.definition, hasShorterTimestamps)) {
-    const sql = `SELECT 1 FROM ${sourceTable(table.schema, table.table)} WHERE ${condition} LIMIT 1`;
-    if ((await sourceWork(() => connection.query(sql, signal), signal)).rows.length === 0) continue;
-    throw dmErrors.loadRun(
-      [],
-      new Error(
-        `column ${column} of ${table.route.schema}.${table.route.table} in the target is too narrow: digits or NULLs of ${table.schema}.${table.table} were lost; widen it (DATETIME holds times after 2038), empty the table, and start the task with --remove-meta`,
-      ),
-    );
-  }
 }
 
 /** A sequence has one row, which only INSERT can change. A MERGE table has no rows of its own. */
@@ -122,7 +111,7 @@ export async function beginInSnapshot(
 ): Promise<void> {
   const { shared, source, isOptional } = snapshot;
   await run.world.faults.at("copy:snapshot");
-  if (isOptional && (await continueOrClear(run, table, source, signal))) return;
+  if (isOptional && (await continueOrClear(run, table, source, link, signal))) return;
   table.readIn = shared.isExact ? shared : null;
   const { definition } = source;
   const place = await makePlace(run, table, source, await link.get(), signal);
@@ -135,6 +124,8 @@ export async function beginInSnapshot(
     definition,
     isTargetOurs,
   });
+  // The others start again after a stop.
+  if (isOptional) await refuseLostDigits(run, table, await link.get(), signal);
   if (!isOptional && !snapshot.isLocked && !(await holdUnchanged(table, snapshot, reader, link, signal)))
     return move(table, { kind: "break" });
   const key = chunkKey(definition, run.flavor);

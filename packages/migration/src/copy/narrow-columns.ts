@@ -1,0 +1,39 @@
+/**
+ * Values that a narrower target column changes without an error. Even a new table may be narrower: another shard can win its CREATE.
+ */
+import { type Connection, quoteTable } from "@skein/mysql";
+import { dmErrors } from "../errors.ts";
+import { hasLongTimestamps } from "../sync/server-defaults.ts";
+import { storeWarning } from "../target/row-warning-store.ts";
+import type { CopyRun, CopyTable } from "./copy-run.ts";
+import { lostDigits } from "./core/lost-digits.ts";
+import { sourceTable } from "./source.ts";
+import { sourceWork } from "./source-link.ts";
+import { prepareTargetTable } from "./structures.ts";
+import { leaveToUser } from "./table-place.ts";
+
+/**
+ * Call before chunks are written, since they outlast a stop after which the column is widened, and again after the last one, for what the
+ * source has changed meanwhile.
+ */
+export async function refuseLostDigits(run: CopyRun, table: CopyTable, connection: Connection, signal: AbortSignal): Promise<void> {
+  const { definition } = table.row;
+  if (definition === null) return;
+  const hasShorterTimestamps = hasLongTimestamps(connection) && !hasLongTimestamps(run.target);
+  const place = table.place ?? (await prepareTargetTable(run.target, { definition, create: "" }, table.route, signal, run));
+  const losses = lostDigits(definition, place.definition, hasShorterTimestamps);
+  if (losses.length === 0) return;
+  const conditions = losses.map(({ condition }) => `(${condition}) IS TRUE`);
+  const sql = `SELECT ${conditions.join(", ")} FROM ${sourceTable(table.schema, table.table)} WHERE ${conditions.join(" OR ")} LIMIT 1`;
+  const [row] = (await sourceWork(() => connection.query(sql, signal), signal)).rows;
+  const loss = losses.find((_, at) => row?.[at] === "1");
+  if (loss === undefined) return;
+  const name = quoteTable(table.schema, table.table);
+  const cause = `column ${loss.column} of ${table.route.schema}.${table.route.table} in the target is too narrow for digits or NULLs of ${name}`;
+  // With a high watermark, it was read in a snapshot and starts again.
+  const keepsRows = table.rows > 0 && table.row.high === null;
+  if (keepsRows) await storeWarning(run, `${name} narrow`, dmErrors.rowsInDoubt([name, `they were copied while ${cause}`]), signal);
+  await leaveToUser(run, table, signal);
+  const remedy = keepsRows ? "resume, and repair the rows that were copied" : "and resume";
+  throw dmErrors.loadRun([], new Error(`${cause}; widen it (DATETIME holds times after 2038), ${remedy}`));
+}
