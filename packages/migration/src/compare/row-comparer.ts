@@ -2,6 +2,7 @@
 
 import { TaskGroup } from "@skein/base";
 import { type ByteString, MysqlServerError, parseTextRow } from "@skein/mysql";
+import { streamWhole } from "../copy/whole-values.ts";
 import { turnOf } from "../sync/turn.ts";
 import { isStructureChange } from "./catalog.ts";
 import { bySourceKey, type ComparedTable, type Side } from "./core/compared-table.ts";
@@ -194,7 +195,7 @@ export class RowComparer {
     const readSide = async (side: Side, origin: number, signal: AbortSignal) => {
       using lease = await this.#servers.at(side.server).pool.acquire(signal);
       const sql = `SELECT ${side.select} FROM ${side.sql} WHERE ${where(side)}`;
-      for await (const { bytes, count, starts, ends, columns } of lease.connection.streamRows(sql, { signal })) {
+      for await (const { bytes, count, starts, ends, columns } of streamWhole(lease.connection, sql, signal)) {
         for (let at = 0; at < count; at++) {
           const start = starts[at] as number;
           const end = ends[at] as number;

@@ -1,5 +1,7 @@
 /** Copies one chunk: finds its end, reads its rows, and commits them to the target together with the progress row. */
+
 import { MysqlServerError, type RowPacketBatch } from "@skein/mysql";
+import { dmErrors } from "../errors.ts";
 import { bytesOf, textOf } from "../target/core/meta-tables.ts";
 import { duplicateIn, Overtaken, StatementFailure } from "../target/target-errors.ts";
 import { type CopyRun, type CopyTable, move, type TableReading } from "./copy-run.ts";
@@ -180,6 +182,6 @@ export async function* readRows(
     yield* streamWhere(await source.get(), sql, where, signal);
   } catch (error) {
     signal.throwIfAborted();
-    throw error instanceof SourceFailure ? error : new SourceFailure(error);
+    throw error instanceof SourceFailure || dmErrors.documentCut.is(error) ? error : new SourceFailure(error);
   }
 }

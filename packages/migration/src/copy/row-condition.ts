@@ -8,6 +8,7 @@ import { zoneOffset } from "../expression/core/local-time.ts";
 import { knowsZone } from "../live/servers.ts";
 import { bytesOf, textLiteral } from "../target/core/meta-tables.ts";
 import { whereOf } from "./core/extra-args.ts";
+import { streamWhole } from "./whole-values.ts";
 
 export interface RowCondition {
   readonly sql: ByteString;
@@ -37,10 +38,10 @@ export async function* streamWhere(
   where: RowCondition | null,
   signal: AbortSignal,
 ): AsyncGenerator<RowPacketBatch, void, void> {
-  if (where === null) return yield* connection.streamRows(sql, { signal });
+  if (where === null) return yield* streamWhole(connection, sql, signal);
   await connection.execute(`SET character_set_client = utf8mb4, character_set_connection = utf8mb4, time_zone = ${where.zone}`, signal);
   try {
-    yield* connection.streamRows(sql, { signal });
+    yield* streamWhole(connection, sql, signal);
   } finally {
     // A result that is abandoned ends its connection.
     if (connection.isOpen) await connection.execute("SET NAMES binary, time_zone = '+00:00'");

@@ -117,6 +117,12 @@ export const unitErrors = {
     "Please let that server catch up, or point the source back to the previous one. If the task does not resume automatically, use `resume-task`.",
     { scope: "upstream" },
   ),
+  documentCut: dumpUnit(
+    32032,
+    (table: string, warning: string) => `the server does not send a JSON document of ${table} whole: ${warning}`,
+    "Please raise `max_allowed_packet` on the server that has this table, then resume the task or repeat the command.",
+    { mayHeal: false },
+  ),
   dumpFolderShared: dumpUnit(
     32030,
     (path: string, mark: string) => `the folder ${path} is for the dump of another source, as its file ${mark} says`,

@@ -1,10 +1,14 @@
-/** Values that outgrow the target's packets, and documents whose text does not tell all of them. */
+/** Values that outgrow a server's packets, and documents whose text does not tell all of them. */
+import { mkdtempDisposable } from "node:fs/promises";
+import { tmpdir } from "node:os";
 import { type DatabaseServer } from "@skein/servers";
 import { afterAll, beforeAll, describe, expect, test } from "vitest";
+import { compareServers } from "../compare/compare-servers.ts";
 import type { SubtaskConfig } from "../config/subtask-config.ts";
-import { catchUp, check, dumpAndLoad, prepare } from "./testing/history.ts";
+import { createDumpUnit } from "../copy/dump-unit.ts";
+import { catchUp, check, copyWith, dumpAndLoad, prepare } from "./testing/history.ts";
 import { startLeanServers } from "./testing/lean-servers.ts";
-import { contents, expectEqual } from "./testing/running-unit.ts";
+import { contents, expectEqual, never, world } from "./testing/running-unit.ts";
 
 const servers = new AsyncDisposableStack();
 let mariadb: DatabaseServer;
@@ -26,6 +30,25 @@ async function withSmallPackets(target: DatabaseServer, config: SubtaskConfig): 
     await target.sql(`SET GLOBAL max_allowed_packet = ${bytes}`);
   }
 }
+
+test("a document that the source sends empty stops a copy, a comparison and a dump", async () => {
+  // Each character is stored in one byte, and printed in six.
+  const logged = "INSERT t VALUES (1, JSON_ARRAY(REPEAT(CHAR(1 USING utf8mb4), 200000)))";
+  const config = await prepare(mysql, other, { copied: "CREATE TABLE t (id INT PRIMARY KEY, j JSON)", logged });
+  const [{ bytes } = {}] = await mysql.sql("SELECT @@max_allowed_packet bytes");
+  await mysql.sql("SET GLOBAL max_allowed_packet = 1048576");
+  try {
+    const cut = { code: 32032, message: expect.stringContaining("`d`.`t`") };
+    await expect(copyWith({ ...config, name: "again", mode: "full", meta: null })).rejects.toMatchObject(cut);
+    const request = { source: config.from, target: config.to, schemas: ["d"] };
+    await expect(Array.fromAsync(compareServers(world, request, never))).rejects.toMatchObject(cut);
+    await using folder = await mkdtempDisposable(`${tmpdir()}/skein-json-`);
+    await using dump = createDumpUnit(world, { ...config, mode: "dump", loader: { ...config.loader, dir: `${folder.path}/dump` } });
+    await expect(dump.run(never)).rejects.toMatchObject(cut);
+  } finally {
+    await mysql.sql(`SET GLOBAL max_allowed_packet = ${bytes}`);
+  }
+});
 
 test.each(["mariadb", "mysql"])("text that outgrows a packet only in the target's charset is stored and found in %s", async (family) => {
   const target = family === "mysql" ? mysql : other;
