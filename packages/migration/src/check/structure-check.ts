@@ -9,6 +9,7 @@ import { routedTables, selectionOf } from "../filter/core/table-selection.ts";
 import { updatingParents } from "../sync/core/foreign-key-roles.ts";
 import { commentVersion, nameFolding, type ServerDefaults } from "../sync/server-defaults.ts";
 import { crossShardCascades } from "../target/core/definition-differences.ts";
+import { remoteRowsError } from "../target/remote-tables.ts";
 import { isSkeinServer } from "../target/skein-server.ts";
 import { createFilterRisks } from "./core/filter-risks.ts";
 import { foreignCheckpoints } from "./core/foreign-checkpoints.ts";
@@ -112,6 +113,8 @@ export async function structureProblems(
         continue;
       }
       const there = existing[index]?.definition ?? null;
+      const remote = subtask.mode === "dump" ? null : await remoteRowsError(target, own.definition, there, signal);
+      if (remote !== null) problems.push({ severity: "fail", short_error: remote.message });
       if (there === null) created.push(own.definition);
       const first = written.get(quoteTable(schema, table));
       if (first === undefined) written.set(quoteTable(schema, table), own.definition);

@@ -30,6 +30,7 @@ import { lenientMode, strictMode, takesSameValues } from "../target/core/strictn
 import { withFreeCheckNames } from "../target/free-check-names.ts";
 import { withStoredKeyNames } from "../target/generated-names.ts";
 import { hasSchema } from "../target/meta-schema.ts";
+import { remoteRowsError } from "../target/remote-tables.ts";
 import { takeTurn } from "../target/take-turn.ts";
 import type { Target } from "../target/target.ts";
 import { duplicateIn, isMissingTable, refusalIn } from "../target/target-errors.ts";
@@ -117,6 +118,8 @@ export async function prepareTargetTable(
 ): Promise<TargetTablePlace> {
   const name = targetName(route);
   let found = await readTargetTable(target, route, signal);
+  const remote = await remoteRowsError(target, source.definition, found?.definition ?? null, signal);
+  if (remote !== null) throw remote;
   const isNew = found === null;
   // Index options that the server does not know are only in the source's own text.
   const late = options.lateIndexes === true && !/^ {2}KEY .* `\w+`=/m.test(source.create) ? lateIndexes(source.definition) : [];

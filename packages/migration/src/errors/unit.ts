@@ -390,6 +390,13 @@ export const unitErrors = {
     "The source has run without `gtid_mode = ON`. Please `stop-task`, register the source with `enable-gtid: false`, and start the task again.",
     { scope: "upstream", mayHeal: false },
   ),
+  remoteRows: syncUnit(
+    36202,
+    (table: string, engine: string) =>
+      `${table} has the engine ${engine}, so the target's table would point at the same rows and change them a second time`,
+    "Please leave the table out of the task, or create it in the target with an ordinary engine and resume; if a statement stopped the task, use `binlog skip` then.",
+    { mayHeal: false },
+  ),
   valueChanged: syncUnit(
     36104,
     (column: string, value: string) => `column ${column} of the target would change the value ${value}`,

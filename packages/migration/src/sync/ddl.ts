@@ -39,6 +39,7 @@ import { hasOtherNames, ReadBack } from "./read-back.ts";
 import { RebuiltDdl } from "./rebuilt-ddl.ts";
 import { refuseOwnValues, refuseRewrite } from "./refused-alters.ts";
 import { isConditional, refuseConditionalChange, refuseDropOfTwin } from "./refused-drops.ts";
+import { refuseRemoteEngine } from "./remote-engine.ts";
 import { refuseRowStatement, refuseWritingQuery } from "./row-statements.ts";
 import { SchemaCharsets } from "./schema-charsets.ts";
 import { commentVersion, readSessionDefaults } from "./server-defaults.ts";
@@ -313,6 +314,7 @@ export class DdlHandler {
     const [table] = names;
     const runs = way.kind === "rebuilt" || way.kind === "asWritten";
     if (runs && logged.isLetPass()) await refuseOtherExtracts(this.#options, renamesOf(outline, event.schema), event);
+    if (runs && table !== undefined) await refuseRemoteEngine(this.#options.target, logged, table, signal);
     if (runs && table !== undefined && !this.#steps.isRepeat) await warnOfLeftovers(this.#options, logged, table, signal);
     if (runs && outline.what === "alter table" && table !== undefined) {
       await refuseSharedAlter(this.#options, table, logged.tryStatements(), event, signal);
