@@ -29,7 +29,8 @@ export const ddlErrors = {
     scope: "downstream",
     level: "high",
     message: (dialect: string, what: string) => `the target (${dialect}) has no equivalent of ${what}`,
-    workaround: "Create a compatible table in the target, or exclude it with the block-allow-list.",
+    workaround:
+      "Create a compatible table in the target, or exclude it with the block-allow-list. If a replicated statement has stopped the task, use `binlog skip` afterwards.",
   }),
 };
 
