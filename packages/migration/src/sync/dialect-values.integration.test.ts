@@ -1,7 +1,7 @@
 /** Values that the source holds and that a target of another family or version would change. */
 import { type DatabaseServer, startMariadb, startMysql } from "@skein/servers";
 import { afterAll, beforeAll, describe, expect, onTestFinished, test } from "vitest";
-import { catchUp, check, dumpAndLoad, prepare, reportedDifferences, warningsOf } from "./testing/history.ts";
+import { catchUp, check, copyWith, dumpAndLoad, prepare, reportedDifferences, warningsOf } from "./testing/history.ts";
 import { expectEqual, world } from "./testing/running-unit.ts";
 
 const servers = new AsyncDisposableStack();
@@ -24,6 +24,15 @@ test("a NULL that the target would replace with an id stops the task", async () 
   const sql = "CREATE TABLE t (n INT AUTO_INCREMENT NULL, KEY (n)); INSERT INTO t VALUES (1); UPDATE t SET n = NULL";
   await check(mariadb10, mysql9, { copied: "", logged: sql, stopsWith: 36104 });
   await check(mariadb10, mysql9, { copied: sql, logged: "", stopsWith: 34019 });
+});
+
+test.each(["PRIMARY KEY", ""])("a time after 2038 arrives once the copy's own table (id %s) has a DATETIME", async (key) => {
+  const logged = `CREATE TABLE t (id INT ${key}, at TIMESTAMP NULL); SET time_zone = '+00:00'; INSERT t VALUES (1, '2050-01-01')`;
+  const config = { ...(await prepare(mariadb11, mariadb10, { copied: "DO 0", logged })), name: "late", mode: "all", meta: null } as const;
+  await expect(copyWith(config)).rejects.toMatchObject({ code: 34019 });
+  await mariadb10.sql("ALTER TABLE d.t MODIFY at DATETIME");
+  await copyWith(config);
+  expect(await mariadb10.sql("SELECT at FROM d.t")).toEqual([{ at: "2050-01-01 00:00:00" }]);
 });
 
 test.each(["ujis", "eucjpms"])("a code of %s that only MySQL takes stops the task", async (charset) => {
