@@ -331,8 +331,8 @@ export class Applier {
   }
 
   async #run(lane: Lane, checkpoint: readonly string[], options: TransactionOptions): Promise<void> {
-    const { target, onMiss, onRace } = this.#options;
-    const { misses, raced } = await runLane(target, lane, checkpoint, options);
+    const { onMiss, onRace } = this.#options;
+    const { misses, raced } = await runLane(this.#options, lane, checkpoint, options);
     for (const plans of misses) onMiss?.(plans);
     for (const plan of raced) onRace?.(plan);
   }

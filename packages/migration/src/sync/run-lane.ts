@@ -1,5 +1,6 @@
 /** A lane and its checkpoint as one transaction of the target. */
 
+import type { World } from "@skein/base";
 import { type ByteString, type Connection, MysqlServerError, type ResultSet } from "@skein/mysql";
 import type { Target, TransactionOptions } from "../target/target.ts";
 import { Overtaken, StatementFailure } from "../target/target-errors.ts";
@@ -8,6 +9,7 @@ import type { Lane } from "./core/plan-batch.ts";
 import { FoundRows } from "./core/sought-rows.ts";
 import type { TablePlan } from "./core/table-plan.ts";
 import { type RowSession, removeRows } from "./remove-rows.ts";
+import { afterTimers } from "./turn.ts";
 
 export interface LaneOutcome {
   readonly misses: readonly TablePlan[][];
@@ -16,7 +18,7 @@ export interface LaneOutcome {
 }
 
 export async function runLane(
-  target: Target,
+  { world, target }: { readonly world: World; readonly target: Target },
   lane: Lane,
   checkpoint: readonly ByteString[],
   given: TransactionOptions,
@@ -34,7 +36,7 @@ export async function runLane(
   }
   for (let tries = 1; ; tries++) {
     const apply = async (connection: Connection) => {
-      const session = new OverlappingSession(connection, options.signal, lane);
+      const session = new OverlappingSession(world.clock, connection, options.signal, lane);
       for (const part of lane.parts) {
         for (const list of part.removals) await (tries <= listTriesMax ? removeRows(session, list) : session.execute(deleteEach(list)));
         await session.execute(part === lane.parts.at(-1) ? [...part.statements, ...checkpoint] : part.statements);
@@ -56,6 +58,7 @@ const listTriesMax = 5;
 
 /** Builds statements while the target works: `execute` returns once its own are sent, and the others build the lane's as they wait. */
 class OverlappingSession implements RowSession {
+  readonly #clock: World["clock"];
   readonly #connection: Connection;
   readonly #signal: AbortSignal | undefined;
   readonly #lane: Lane;
@@ -64,7 +67,8 @@ class OverlappingSession implements RowSession {
   readonly raced: TablePlan[] = [];
   running: Promise<unknown> = Promise.resolve();
 
-  constructor(connection: Connection, signal: AbortSignal | undefined, lane: Lane) {
+  constructor(clock: World["clock"], connection: Connection, signal: AbortSignal | undefined, lane: Lane) {
+    this.#clock = clock;
     this.#lane = lane;
     this.hasDeleteReturning = connection.flavor === "mariadb";
     this.#connection = connection;
@@ -89,7 +93,8 @@ class OverlappingSession implements RowSession {
   }
 
   async #whileBuilding<T>(answer: Promise<T>): Promise<T> {
-    const [result] = await Promise.all([answer, Promise.resolve().then(() => this.#lane.parts.map(({ statements }) => statements))]);
+    // This turn has already planned the batch and built the statement that is running.
+    const [result] = await Promise.all([answer, afterTimers(this.#clock).then(() => this.#lane.parts.map(({ statements }) => statements))]);
     return result;
   }
 

@@ -4,3 +4,9 @@ import type { World } from "@skein/base";
 export function turnOf(clock: Pick<World["clock"], "afterTurn">): Promise<void> {
   return new Promise((resolve) => clock.afterTurn(resolve));
 }
+
+/** From a socket's callback, one `turnOf` returns before any timer has run. */
+export async function afterTimers(clock: Pick<World["clock"], "afterTurn">): Promise<void> {
+  await turnOf(clock);
+  await turnOf(clock);
+}
