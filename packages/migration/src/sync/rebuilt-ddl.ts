@@ -48,6 +48,7 @@ import { onlineStatement } from "./online-store.ts";
 import { printRebuilt, setsCharset } from "./print-rebuilt.ts";
 import { refuseDifferentValues, refuseKeyPartitions, refuseRoutedUnion, refuseShiftedTimes } from "./refused-alters.ts";
 import { refuseLossByRename } from "./refused-drops.ts";
+import { refuseRemotePattern } from "./remote-engine.ts";
 import { checkNumbers, numbersRows } from "./row-numbers.ts";
 import type { SchemaCharsets } from "./schema-charsets.ts";
 import { checkSkipped } from "./skipped-ddl.ts";
@@ -285,6 +286,8 @@ export class RebuiltDdl {
     if (statement.kind === "dropTables") await refuseLossByRename(this.#options, place, event, signal);
     await this.#createSchemas(statement, event, signal);
     if (statement.kind === "createTableLike" && pattern === null) warnOfStalePattern(this.#options, place, statement.like, event);
+    if (statement.kind === "createTableLike" && pattern !== null)
+      await refuseRemotePattern(target, tracker.table(statement.like.schema ?? event.schema, statement.like.name), place, signal);
     const lacksPattern =
       pattern !== null &&
       statement.kind === "createTableLike" &&

@@ -1,7 +1,7 @@
 import { startMysql } from "@skein/servers";
 import { expect, test } from "vitest";
 import { checkTask } from "../check/check-task.ts";
-import { catchUp, copyWith, prepare } from "./testing/history.ts";
+import { catchUp, copyWith, doubtsOf, prepare } from "./testing/history.ts";
 import { world } from "./testing/running-unit.ts";
 
 test("a FEDERATED table's remote rows are never written through the target", async () => {
@@ -11,8 +11,11 @@ test("a FEDERATED table's remote rows are never written through the target", asy
   const address = `mysql://${source.user}:${source.password}@127.0.0.1:${source.port}/remote/r`;
   const create = `CREATE TABLE d.f (id INT) ENGINE=FEDERATED CONNECTION='${address}'`;
   await source.sql("CREATE DATABASE remote; CREATE TABLE remote.r (id INT)");
-  const usual = await prepare(source, target, { copied: "DO 0", logged: `${create}; INSERT f VALUES (1)` });
-  const config = { ...usual, blockAllowList: { ...usual.blockAllowList, ignoreDbs: ["remote"] } };
+  const prepareWith = async (logged: string) => {
+    const usual = await prepare(source, target, { copied: "DO 0", logged });
+    return { ...usual, blockAllowList: { ...usual.blockAllowList, ignoreDbs: ["remote"] } };
+  };
+  const config = await prepareWith(`${create}; INSERT f VALUES (1)`);
   const full = { ...config, name: "again", mode: "full", meta: null } as const;
   const refusal = { code: 36202, message: expect.stringContaining("`d`.`f`") };
 
@@ -30,4 +33,10 @@ test("a FEDERATED table's remote rows are never written through the target", asy
   await copyWith(full);
   for (const rows of await Promise.all([target.sql("SELECT id FROM d.f"), source.sql("SELECT id FROM remote.r")]))
     expect(rows).toEqual([{ id: "1" }]);
+  expect(String(await doubtsOf({ ...config, name: "later", meta: null })), "the warning about the engine").toContain(
+    `${source.user}:******@`,
+  );
+
+  const like = await prepareWith(`${create.replace("d.f", "remote.f")}; CREATE TABLE f LIKE remote.f`);
+  await expect(catchUp(like)).rejects.toThrow("36202");
 });

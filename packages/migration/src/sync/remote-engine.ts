@@ -1,6 +1,6 @@
-import { type DdlStatement, quoteTable } from "@skein/mysql";
+import { type DdlStatement, quoteTable, type TableDefinition } from "@skein/mysql";
 import { dmErrors } from "../errors.ts";
-import { isRemote } from "../target/remote-tables.ts";
+import { isRemote, remoteRowsError } from "../target/remote-tables.ts";
 import type { Target } from "../target/target.ts";
 import type { PlaceName } from "./core/written-statement.ts";
 import type { LoggedDdl } from "./logged-ddl.ts";
@@ -13,6 +13,12 @@ export async function refuseRemoteEngine(target: Target, logged: LoggedDdl, { sc
   const engine = options.get("ENGINE") ?? "";
   if (isRemote(engine, [...options.keys()]) && logged.isLetPass() && (await supportedEngine(target, engine, signal)) !== null)
     throw dmErrors.remoteRows([quoteTable(schema, name), engine]);
+}
+
+/** For CREATE TABLE … LIKE of a table that is not migrated, whose engine and address the new one inherits. */
+export async function refuseRemotePattern(target: Target, pattern: TableDefinition | undefined, made: PlaceName, signal: AbortSignal) {
+  const error = pattern === undefined ? null : await remoteRowsError(target, { ...pattern, ...made }, null, signal);
+  if (error !== null) throw error;
 }
 
 function optionsOf(statement: DdlStatement) {

@@ -344,9 +344,10 @@ function partitioningText({ partitioning = "", columns }: TableDefinition, { sou
   return method && [method.trim(), ...inputs, ...names, ...hashedPartitions(partitioning)].join(" ").toLowerCase();
 }
 
-/** Without the options that name a server's folders or routed tables, and those that Aria adds by a server's setting. */
+/** Without the options that name a server's folders or routed tables, those that Aria adds by a server's setting, and passwords. */
 function optionsText({ options = [], rowFormat, engine }: TableDefinition): string {
   const isSetting = (option: string) => engine === "Aria" && option.startsWith("PAGE_CHECKSUM");
   const kept = options.filter((option) => !/^(?:\w+ DIRECTORY|UNION|TABLESPACE)\b/.test(option) && !isSetting(option));
-  return [...kept, ...(rowFormat === undefined ? [] : [`ROW_FORMAT=${rowFormat}`])].sort().join(" ");
+  const shown = kept.map((option) => option.replace(/^(CONNECTION='\w+:\/\/[^:@]*:).*@/s, "$1******@"));
+  return [...shown, ...(rowFormat === undefined ? [] : [`ROW_FORMAT=${rowFormat}`])].sort().join(" ");
 }
