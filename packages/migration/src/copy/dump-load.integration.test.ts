@@ -319,7 +319,7 @@ describe.each([
   test.each([
     ["a INT PRIMARY KEY, b INT", "INSERT INTO f VALUES (1, 1), (2, 2); INSERT INTO f VALUES (1, 3), (3, 3);", "has twice"],
     ["a INT PRIMARY KEY, b INT", "INSERT INTO f VALUES (1, 1); INSERT INTO f VALUES (1, 3);", "has twice"],
-    ["a TEXT", "INSERT INTO f VALUES ('a');", "names no character set"],
+    ["a TEXT, b TEXT CHARSET ascii", "INSERT INTO f VALUES ('a', 'b');", "names no character set"],
     ["a TEXT CHARSET utf8mb4", String.raw`INSERT INTO f VALUES ('C:\new\table');`, "backslashes that are not escaped"],
     ["a DATE", "INSERT INTO f VALUES ('never');", "only with a warning"],
     ["a TEXT CHARSET latin1", "/*M!999999\\- sandbox */\n-- Host\n/*!40101 SET NAMES utf8mb4 */;", "was loaded as latin1"],

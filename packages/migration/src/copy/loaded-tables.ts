@@ -1,7 +1,15 @@
 /** Creates the schemas and tables of a dump in the target. */
 
 import type { Logger } from "@skein/base";
-import { defaultCollation, parseCreateTable, quoteTable, type ServerFlavor, type TableDefinition } from "@skein/mysql";
+import {
+  defaultCollation,
+  parseCreateTable,
+  parseStatements,
+  quoteTable,
+  type ServerFlavor,
+  type TableDefinition,
+  typeFacts,
+} from "@skein/mysql";
 import type { SubtaskConfig } from "../config/subtask-config.ts";
 import { dmErrors } from "../errors.ts";
 import type { Route, Router } from "../filter/core/router.ts";
@@ -125,15 +133,22 @@ async function readDefinitions({ config, folder, files, target, flavor, warnOfFi
     const shown = shownTable(create);
     // MariaDB treats a reference system as a label. MySQL would enforce it and refuse rows.
     const text = target.flavor === "mariadb" ? shown : shown.replaceAll(/ \/\*M! REF_SYSTEM_ID=\d+ \*\//g, "");
-    const definition = parseCreateTable(text, { schema, flavor });
-    // As a server prints it under NO_TABLE_OPTIONS.
-    if (!/\b(?:CHARSET|CHARACTER SET|COLLATE)\b/i.test(text) && definition.columns.some(({ type }) => typeof type.charset === "string"))
-      await warnOfFile(name, "names no character set, so the table's text may be misread");
-    found.push({ schema, table, create: text, definition });
+    if (lacksCharset(text, flavor)) await warnOfFile(name, "names no character set, so the table's text may be misread");
+    found.push({ schema, table, create: text, definition: parseCreateTable(text, { schema, flavor }) });
   }
   if (config.mode === "load" && found.length === 0 && defined.size > 0)
     throw dmErrors.loadRun([], new Error(`the task's block-allow-list has none of the tables in ${folder.path}`));
   return found;
+}
+
+/** Whether a column's text has no charset of its own or of its table, as a server prints it under NO_TABLE_OPTIONS. */
+function lacksCharset(create: string, flavor: ServerFlavor): boolean {
+  const [statement] = parseStatements(create, { flavor });
+  if (statement?.kind !== "createTable" || statement.options.some(({ name }) => name === "CHARACTER SET" || name === "COLLATE"))
+    return false;
+  return statement.columns.some(
+    ({ type }) => /^(?:text|members)$/.test(typeFacts[type.name].family) && (type.charset ?? type.collation) === undefined,
+  );
 }
 
 function statementsOf(bytes: Uint8Array): string[] {
