@@ -13,6 +13,15 @@ export async function* streamWhole(connection: Connection, sql: string, signal: 
     yield batch;
   }
   if (document === undefined) return;
-  const [, , message] = (await connection.query("SHOW WARNINGS", signal)).rows.find(([, code]) => code === truncatedWarning) ?? [];
-  if (message != null) throw dmErrors.documentCut([textOf(quoteTable(document.schema, document.table)), textOf(message)]);
+  const warning = await truncation(connection, signal);
+  if (warning !== null) throw dmErrors.documentCut([textOf(quoteTable(document.schema, document.table)), warning]);
+}
+
+async function truncation(connection: Connection, signal: AbortSignal): Promise<string | null> {
+  const { rows } = await connection.query("SHOW WARNINGS", signal);
+  const [, , message] = rows.find(([, code]) => code === truncatedWarning) ?? [];
+  if (message != null) return textOf(message);
+  if (rows.length > 0 || connection.isTiDB) return null;
+  const count = (await connection.query("SHOW COUNT(*) WARNINGS", signal)).rows[0]?.[0];
+  return count === "0" ? null : "it gave a warning, which `max_error_count = 0` hides";
 }

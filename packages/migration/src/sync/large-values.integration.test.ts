@@ -31,12 +31,12 @@ async function withSmallPackets(target: DatabaseServer, config: SubtaskConfig): 
   }
 }
 
-test("a document that the source sends empty stops a copy, a comparison and a dump", async () => {
+test.each([1024, 0])("a document that the source sends empty stops a copy, a comparison and a dump (max_error_count %i)", async (count) => {
   // Each character is stored in one byte, and printed in six.
   const logged = "INSERT t VALUES (1, JSON_ARRAY(REPEAT(CHAR(1 USING utf8mb4), 200000)))";
   const config = await prepare(mysql, other, { copied: "CREATE TABLE t (id INT PRIMARY KEY, j JSON)", logged });
   const [{ bytes } = {}] = await mysql.sql("SELECT @@max_allowed_packet bytes");
-  await mysql.sql("SET GLOBAL max_allowed_packet = 1048576");
+  await mysql.sql(`SET GLOBAL max_allowed_packet = 1048576, GLOBAL max_error_count = ${count}`);
   try {
     const cut = { code: 32032, message: expect.stringContaining("`d`.`t`") };
     await expect(copyWith({ ...config, name: "again", mode: "full", meta: null })).rejects.toMatchObject(cut);
@@ -46,7 +46,7 @@ test("a document that the source sends empty stops a copy, a comparison and a du
     await using dump = createDumpUnit(world, { ...config, mode: "dump", loader: { ...config.loader, dir: `${folder.path}/dump` } });
     await expect(dump.run(never)).rejects.toMatchObject(cut);
   } finally {
-    await mysql.sql(`SET GLOBAL max_allowed_packet = ${bytes}`);
+    await mysql.sql(`SET GLOBAL max_allowed_packet = ${bytes}, GLOBAL max_error_count = DEFAULT`);
   }
 });
 
