@@ -30,10 +30,12 @@ export async function refuseLostDigits(run: CopyRun, table: CopyTable, connectio
   if (loss === undefined) return;
   const name = quoteTable(table.schema, table.table);
   const cause = `column ${loss.column} of ${table.route.schema}.${table.route.table} in the target is too narrow for digits or NULLs of ${name}`;
-  // With a high watermark, it was read in a snapshot and starts again.
-  const keepsRows = table.rows > 0 && table.row.high === null;
-  if (keepsRows) await storeWarning(run, `${name} narrow`, dmErrors.rowsInDoubt([name, `they were copied while ${cause}`]), signal);
-  await leaveToUser(run, table, signal);
-  const remedy = keepsRows ? "resume, and repair the rows that were copied" : "and resume";
-  throw dmErrors.loadRun([], new Error(`${cause}; widen it (DATETIME holds times after 2038), ${remedy}`));
+  const stop = (remedy: string) => dmErrors.loadRun([], new Error(`${cause}; widen it (DATETIME holds times after 2038), ${remedy}`));
+  // Read in a snapshot, it starts again, and must keep the widened column.
+  if (table.row.high !== null) await leaveToUser(run, table, signal);
+  if (table.row.high !== null || table.rows === 0) throw stop("and resume");
+  await storeWarning(run, `${name} narrow`, dmErrors.rowsInDoubt([name, `they were copied while ${cause}`]), signal);
+  throw stop(
+    run.config.mode === "full" ? "empty the table, and start the task with --remove-meta" : "resume, and repair the rows that were copied",
+  );
 }

@@ -35,6 +35,15 @@ test.each(["PRIMARY KEY", ""])("a time after 2038 arrives once the copy's own ta
   expect(await mariadb10.sql("SELECT at FROM d.t")).toEqual([{ at: "2050-01-01 00:00:00" }]);
 });
 
+test("a time after 2038 arrives once the source's table has a DATETIME", async () => {
+  const logged = "CREATE TABLE t (id INT PRIMARY KEY, at TIMESTAMP NULL); INSERT t VALUES (1, '2050-01-01')";
+  const config = { ...(await prepare(mariadb11, mariadb10, { copied: "DO 0", logged })), name: "late", mode: "all", meta: null } as const;
+  await expect(copyWith(config)).rejects.toMatchObject({ code: 34019 });
+  await mariadb11.sql("ALTER TABLE d.t MODIFY at DATETIME");
+  await copyWith(config);
+  expect(await mariadb10.sql("SELECT at FROM d.t")).toEqual([{ at: "2050-01-01 00:00:00" }]);
+});
+
 test.each(["ujis", "eucjpms"])("a code of %s that only MySQL takes stops the task", async (charset) => {
   const create = `CREATE TABLE t (id INT PRIMARY KEY, v VARCHAR(5) CHARSET ${charset}); INSERT t VALUES (1, x'8ea1')`;
   const insert = "INSERT t VALUES (2, x'8ea0')";
