@@ -524,7 +524,7 @@ test("another tool's dump has UUIDs and addresses as plain strings", async () =>
   const id = "05010ed4-0000-1000-8000-000000000001";
   const status = await loadFiles(server, {
     "d-schema-create.sql": "CREATE DATABASE `d`;",
-    "d.t-schema.sql": "CREATE TABLE t (Id UUID PRIMARY KEY, s TEXT, ip INET6);",
+    "d.t-schema.sql": "CREATE TABLE t (Id UUID PRIMARY KEY, s TEXT, ip INET6) CHARSET latin1;",
     "d.t.sql": `INSERT INTO t VALUES ("${id}",CONCAT("a,(", 'b'), "2001:db8::12:345");`,
   });
   expect(status).toMatchObject({ load: { warnings: [] } });
