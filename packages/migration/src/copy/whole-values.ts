@@ -18,10 +18,10 @@ export async function* streamWhole(connection: Connection, sql: string, signal: 
 }
 
 async function truncation(connection: Connection, signal: AbortSignal): Promise<string | null> {
+  const mayHide = !connection.isTiDB;
+  if (mayHide && (await connection.query("SHOW COUNT(*) WARNINGS", signal)).rows[0]?.[0] === "0") return null;
   const { rows } = await connection.query("SHOW WARNINGS", signal);
   const [, , message] = rows.find(([, code]) => code === truncatedWarning) ?? [];
   if (message != null) return textOf(message);
-  if (rows.length > 0 || connection.isTiDB) return null;
-  const count = (await connection.query("SHOW COUNT(*) WARNINGS", signal)).rows[0]?.[0];
-  return count === "0" ? null : "it gave a warning, which `max_error_count = 0` hides";
+  return mayHide && rows.length === 0 ? "it gave a warning, which `max_error_count = 0` hides" : null;
 }
