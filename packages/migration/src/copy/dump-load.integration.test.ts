@@ -262,15 +262,19 @@ describe.each([
     expect(await loadAll().then((status) => JSON.stringify(status), String)).toMatch(expected);
   });
 
-  test("of another tool leave out the placeholders of views, and warn of FLOAT columns", async () => {
+  /** Each character of a file's text is one byte. */
+  const dumpWith = async (files: Readonly<Record<string, string>>) => {
     await dumpAnew();
-    const files = {
+    for (const [name, text] of Object.entries(files)) await writeFile(join(folder, "dump", name), text, "latin1");
+  };
+
+  test("of another tool leave out the placeholders of views, and warn of FLOAT columns", async () => {
+    await dumpWith({
       metadata: "Started dump at: 2026-01-01 00:00:00\n",
       "d.v-schema.sql": "CREATE TABLE v (a INT);",
       "d.v-schema-view.sql": "DROP TABLE v; CREATE VIEW v AS SELECT 1 a;",
       "d.f-schema.sql": "CREATE TABLE f (a FLOAT);",
-    };
-    for (const [name, text] of Object.entries(files)) await writeFile(join(folder, "dump", name), text);
+    });
     expect(await loadAll()).toMatchObject({ load: { warnings: [{ code: 36173 }] } });
     expect(await target.sql("SHOW TABLES FROM d")).toEqual([{ Tables_in_d: "f" }, { Tables_in_d: "keyless" }]);
     expect(await target.sql("SELECT warning FROM dm_meta.t_row_warning")).toEqual([{ warning: expect.stringContaining("`d`.`f`") }]);
@@ -285,26 +289,22 @@ describe.each([
   });
 
   test("of another tool raise a warning if replication may double the rows of a table that no snapshot covers", async () => {
-    await dumpAnew();
-    const files = {
+    await dumpWith({
       metadata: "Started dump at: 2026-01-01 00:00:00\nSHOW MASTER STATUS:\n\tLog: bin.000001\n\tPos: 4\n",
       "d.log-schema.sql": "CREATE TABLE log (a INT) ENGINE=MyISAM;",
       "d.keyed-schema.sql": "CREATE TABLE keyed (a INT PRIMARY KEY) ENGINE=MyISAM;",
-    };
-    for (const [name, text] of Object.entries(files)) await writeFile(join(folder, "dump", name), text);
+    });
     await using unit = createLoadUnit(world, config({ mode: "load&sync" }), { worker: "w" });
     await unit.run(never);
     expect(unit.status()).toMatchObject({ load: { warnings: [{ code: 36173, detail: expect.stringContaining("`d`.`log`") }] } });
   });
 
   const loadForeignTable = async (columns: string, inserts: string) => {
-    await dumpAnew();
-    const files = {
+    await dumpWith({
       metadata: "Started dump at: 2026-01-01 00:00:00\n",
       "d.f-schema.sql": `CREATE TABLE f (\n  ${columns}\n);`,
       "d.f.sql": inserts,
-    };
-    for (const [name, text] of Object.entries(files)) await writeFile(join(folder, "dump", name), text, "latin1");
+    });
     return await loadAll();
   };
 

@@ -42,14 +42,15 @@ export function restartTaskCommands(
           const { subtasks, unknown } = chosen(all, list(request, "sources"));
           if (unknown.length > 0) return { result: true, msg: "", sources: unknown.map(foreignSource), checkResults: [] };
           const others = clusterSubtasks(leader.state, decrypt, task);
+          const groups = byTarget(subtasks);
           const checkResults: string[] = [];
-          for (const group of byTarget(subtasks)) {
+          for (const group of groups) {
             const check = await parts.checkTask(group, { errorCount: 10, warnCount: 10, startTime, removesMeta, ...others, signal });
             if (!check.passed) return { result: false, msg: check.text, sources: [], checkResults: [] };
             checkResults.push(check.text);
           }
           await reset(leader, task, signal);
-          for (const group of byTarget(subtasks)) {
+          for (const group of groups) {
             if (removesMeta) await parts.removeMeta(group[0], signal);
             await expectShards(context, leader, group, signal);
           }
