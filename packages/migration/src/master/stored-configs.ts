@@ -3,6 +3,7 @@ import type { SourceConfig } from "../config/source-config.ts";
 import { sourceFromToml, subtaskFromToml } from "../config/stored.ts";
 import type { SubtaskConfig } from "../config/subtask-config.ts";
 import { dmErrors } from "../errors.ts";
+import type { CommonWorkerResponse } from "../wire/messages.ts";
 import type { SchedulerState } from "./core/scheduler.ts";
 
 export function sourcesOf(state: SchedulerState): ReadonlyMap<string, SourceConfig> {
@@ -45,3 +46,11 @@ export function chosen(all: readonly SubtaskConfig[], sources: readonly string[]
     unknown: sources.filter((source) => !all.some((each) => each.sourceId === source)).toSorted(),
   };
 }
+
+/** The answer for such a source. */
+export const foreignSource = (source: string): CommonWorkerResponse => ({
+  result: false,
+  msg: "source not found in task's config",
+  source,
+  worker: "",
+});

@@ -3,13 +3,13 @@
 import type { SubtaskConfig } from "../../config/subtask-config.ts";
 import { dmErrors } from "../../errors.ts";
 import { sourcesOfTask } from "../core/scheduler.ts";
+import { expectShards } from "../expect-shards.ts";
 import type { Leader } from "../leader.ts";
 import { recordOrigins } from "../record-origins.ts";
 import { answering, latched, list, startArguments, taskError, text } from "../request.ts";
 import type { MasterService, ServiceContext } from "../service-context.ts";
-import { chosen, clusterSubtasks, subtasksOf } from "../stored-configs.ts";
+import { chosen, clusterSubtasks, foreignSource, subtasksOf } from "../stored-configs.ts";
 import type { WorkerQuestions } from "../worker-questions.ts";
-import { expectShards, foreignSource } from "./task-files.ts";
 
 export function restartTaskCommands(
   context: ServiceContext,

@@ -8,15 +8,14 @@ import { dmErrors } from "../../errors.ts";
 import { checkUntil } from "../../live/check-until.ts";
 import { withUntil } from "../../live/core/until.ts";
 import { updateInPlace } from "../../live/update-task.ts";
-import { expectSources, hasLocks } from "../../shard/task-locks.ts";
-import type { CommonWorkerResponse } from "../../wire/messages.ts";
 import { sourcesOfTask, workerOf } from "../core/scheduler.ts";
+import { expectShards } from "../expect-shards.ts";
 import type { Leader } from "../leader.ts";
 import { recordOrigins } from "../record-origins.ts";
 import { refuseCutOver } from "../refuse-cut-over.ts";
 import { answering, checkedStartTime, latched, list, startArguments, taskError, text } from "../request.ts";
 import type { MasterService, ServiceContext } from "../service-context.ts";
-import { chosen, clusterSubtasks, sourcesOf, subtasksOf } from "../stored-configs.ts";
+import { chosen, clusterSubtasks, foreignSource, sourcesOf, subtasksOf } from "../stored-configs.ts";
 import type { WorkerQuestions } from "../worker-questions.ts";
 
 export function taskFileCommands(
@@ -154,19 +153,4 @@ export function taskFileCommands(
       taskError,
     ),
   };
-}
-
-export const foreignSource = (source: string): CommonWorkerResponse => ({
-  result: false,
-  msg: "source not found in task's config",
-  source,
-  worker: "",
-});
-
-/** Call before a merging task's subtasks run, so that none of them resolves a lock without the others. */
-export async function expectShards({ world }: ServiceContext, leader: Leader, ready: readonly SubtaskConfig[], signal: AbortSignal) {
-  const [first] = ready;
-  if (first === undefined || !hasLocks(first)) return;
-  const sources = new Set([...ready.map(({ sourceId }) => sourceId), ...sourcesOfTask(leader.state, first.name)]);
-  await expectSources(world, first, [...sources], signal);
 }
