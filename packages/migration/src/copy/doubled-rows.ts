@@ -5,7 +5,7 @@ import type { Route } from "../filter/core/router.ts";
 import { storeWarning } from "../target/row-warning-store.ts";
 import type { CopyRun } from "./copy-run.ts";
 import { chunkKey } from "./core/chunk-plan.ts";
-import { lacksTransactions, tableKind } from "./core/row-rules.ts";
+import { hasRowsWithoutTransactions } from "./core/row-rules.ts";
 import { insertedRows, SqlSplitter, withoutLeadingComments } from "./core/split-sql.ts";
 import { statementBytesMax } from "./dump-contents.ts";
 import type { DumpFolder } from "./dump-folder.ts";
@@ -13,7 +13,7 @@ import { targetName } from "./structures.ts";
 
 /** `there` is the target's table. */
 export const mayDoubleRows = (there: TableDefinition, flavor: ServerFlavor): boolean =>
-  tableKind(there) === "table" && lacksTransactions(there) && chunkKey(there, flavor) === null;
+  hasRowsWithoutTransactions(there) && chunkKey(there, flavor) === null;
 
 /** `accountsFor`: whether the task had that many rows to write. */
 export async function warnOfDoubledRows(

@@ -19,7 +19,7 @@ import { dataSummary, dumpFileName, formatMetadata } from "./core/dump-files.ts"
 import { createRowEncoder } from "./core/encode-rows.ts";
 import { argumentsOf, askedTables, type DumperArguments } from "./core/extra-args.ts";
 import { etaSeconds, openTotal, RateMeter } from "./core/rate.ts";
-import { lacksTransactions } from "./core/row-rules.ts";
+import { hasRowsWithoutTransactions } from "./core/row-rules.ts";
 import { definitionToDump, refuseChangedTables } from "./dump-changes.ts";
 import type { DumpFolder, DumpWriter } from "./dump-folder.ts";
 import { exactFloatDefaults } from "./float-defaults.ts";
@@ -216,7 +216,7 @@ class DumpUnit implements Unit {
     const create = withReferenceSystems(exact, await referenceSystems(connection, source, signal));
     await folder.write(dumpFileName({ kind: "table", schema, table }), `${fileHead}SET FOREIGN_KEY_CHECKS=0;\n${create};\n`);
     if (kind === "merge") return; // its rows are those of other tables
-    this.#hasOtherEngines ||= kind === "table" && lacksTransactions(source.definition);
+    this.#hasOtherEngines ||= hasRowsWithoutTransactions(source.definition);
     const columns = copyColumns(source.definition, null, [], { isJsonExact: hasJsonTable(connection), isInAnyZone: where !== null });
     if ("missing" in columns) return;
     const encoder = createRowEncoder(columns.encoded, {

@@ -22,7 +22,7 @@ import { chunkKey } from "./core/chunk-plan.ts";
 import { type DumpMetadata, isOfReplica, isOwnDump, parseMetadata } from "./core/dump-files.ts";
 import { inexactValues } from "./core/inexact-values.ts";
 import { etaSeconds, RateMeter } from "./core/rate.ts";
-import { lacksTransactions, tableKind } from "./core/row-rules.ts";
+import { hasRowsWithoutTransactions, tableKind } from "./core/row-rules.ts";
 import { countDumpedRows, mayDoubleRows, warnOfDoubledRows } from "./doubled-rows.ts";
 import { readDumpContents } from "./dump-contents.ts";
 import { isOwnerFile, ownerFile } from "./dump-folder.ts";
@@ -333,7 +333,12 @@ class LoadUnit implements Unit {
       const warn = (key: string, error: CodedError) =>
         storeWarning({ world: this.#world, target, config: this.#config }, `${name} ${key}`, error, signal);
       for (const { key, reason } of inexactValues(definition, isOwn)) await warn(key, dmErrors.rowsInDoubt([name, reason]));
-      if (!isOwn && this.#config.mode === "load&sync" && isReadLive(definition) && chunkKey(definition, this.#flavor) === null)
+      if (
+        !isOwn &&
+        this.#config.mode === "load&sync" &&
+        hasRowsWithoutTransactions(definition) &&
+        chunkKey(definition, this.#flavor) === null
+      )
         await warn(
           "moment",
           dmErrors.rowsInDoubt([name, "it has neither a key nor transactions, and the dump does not say that it was locked"]),
@@ -376,12 +381,9 @@ class LoadUnit implements Unit {
   }
 }
 
-/** No snapshot holds its rows still. */
-const isReadLive = (definition: TableDefinition): boolean => tableKind(definition) === "table" && lacksTransactions(definition);
-
 /** The table's rows may have changes up to here. */
 function readUntil({ position, after, afterOtherEngines }: DumpMetadata, definition: TableDefinition): Position {
-  return (isReadLive(definition) ? afterOtherEngines : null) ?? after ?? position;
+  return (hasRowsWithoutTransactions(definition) ? afterOtherEngines : null) ?? after ?? position;
 }
 
 /** Not stored: if the task goes on to replicate, that brings the tables to one moment. */

@@ -3,7 +3,7 @@ import { quoteTable, type ServerFlavor, type TableDefinition } from "@skein/mysq
 import { chunkKey } from "../../copy/core/chunk-plan.ts";
 import type { Consistency } from "../../copy/core/extra-args.ts";
 import { isLoggedInPart } from "../../copy/core/row-image.ts";
-import { lacksTransactions, needsOneMoment, tableKind } from "../../copy/core/row-rules.ts";
+import { hasRowsWithoutTransactions, needsOneMoment } from "../../copy/core/row-rules.ts";
 import type { Grants } from "./grants.ts";
 
 const namesMax = 20;
@@ -43,7 +43,7 @@ export function lackingForCopy(
   const doesWithoutLock = flavor === "mariadb" && (consistency === null || consistency === "auto");
   // The copy locks tables of engines without snapshots for as long as it reads them, which no global lock may replace.
   const isLocked = ({ definition }: CopyFacts["tables"][number]) =>
-    !isDump && definition !== null && tableKind(definition) === "table" && lacksTransactions(definition);
+    !isDump && definition !== null && hasRowsWithoutTransactions(definition);
   const locked =
     consistency === "lock" ? schemas : schemas.filter((schema) => ofOneMoment.some((one) => one.schema === schema && isLocked(one)));
   if (locked.length > 0) lacking.push(`lack of LOCK TABLES privilege: {${listed(locked.map((schema) => `\`${schema}\`.*`))}}; `);

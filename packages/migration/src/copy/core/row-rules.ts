@@ -29,6 +29,9 @@ export function lacksTransactions({ engine }: Pick<TableDefinition, "engine">): 
   return !/^(?:innodb|rocksdb|tokudb|ndb\w*)$/i.test(engine ?? "innodb");
 }
 
+/** The same, for a table with rows of its own. */
+export const hasRowsWithoutTransactions = (table: TableDefinition): boolean => tableKind(table) === "table" && lacksTransactions(table);
+
 /** A row seen twice would be duplicated or rejected, so all rows are read from one snapshot. */
 export function needsOneMoment(table: TableDefinition, hasKey: boolean): boolean {
   return !hasKey || takesOnlyInserts(table);
