@@ -19,7 +19,7 @@ test("a FEDERATED table's remote rows are never written through the target", asy
   const full = { ...config, name: "again", mode: "full", meta: null } as const;
   const refusal = { code: 36202, message: expect.stringContaining("`d`.`f`") };
 
-  await expect(catchUp(config)).rejects.toThrow("36202");
+  await expect(catchUp(config)).rejects.toThrow(new RegExp(`36202.*${source.user}:\\*{6}@`, "s"));
   await expect(copyWith(full)).rejects.toMatchObject(refusal);
   expect(await checkTask(world, [full])).toMatchObject({ passed: false, text: expect.stringContaining("36202") });
   expect(await target.sql("SHOW TABLES FROM d")).toEqual([]);

@@ -1,4 +1,5 @@
 /** Classifies the target's errors for writers, by number and never by text. */
+import { maskRemotePassword } from "./remote-password.ts";
 
 /** retry: the server rolled back or never started, so repeating is safe. lost: the connection is gone. fatal: a retry would fail too. */
 export type TargetErrorKind = "retry" | "lost" | "fatal";
@@ -64,5 +65,6 @@ const statementCharactersMax = 240;
 /** A statement for messages: no more than its head, so that few row values show. */
 export function statementHead(sql: string): string {
   const line = sql.replaceAll(/\s+/g, " ").replaceAll(/[^ -~]+/g, "?");
-  return line.length > statementCharactersMax ? `${line.slice(0, statementCharactersMax)}…` : line;
+  const head = maskRemotePassword(line.slice(0, statementCharactersMax));
+  return line.length > statementCharactersMax ? `${head}…` : head;
 }

@@ -29,6 +29,7 @@ import { mentions } from "../../check/core/dependencies.ts";
 import type { Router } from "../../filter/core/router.ts";
 import { isCascading } from "../../sync/core/foreign-key-roles.ts";
 import { hashedPartitions, partitionBounds } from "./partition-bounds.ts";
+import { maskRemotePassword } from "./remote-password.ts";
 import { jsonCheckedColumn } from "./shown-table.ts";
 
 export interface Families {
@@ -348,6 +349,6 @@ function partitioningText({ partitioning = "", columns }: TableDefinition, { sou
 function optionsText({ options = [], rowFormat, engine }: TableDefinition): string {
   const isSetting = (option: string) => engine === "Aria" && option.startsWith("PAGE_CHECKSUM");
   const kept = options.filter((option) => !/^(?:\w+ DIRECTORY|UNION|TABLESPACE)\b/.test(option) && !isSetting(option));
-  const shown = kept.map((option) => option.replace(/^(CONNECTION='\w+:\/\/[^:@]*:).*@/s, "$1******@"));
+  const shown = kept.map(maskRemotePassword);
   return [...shown, ...(rowFormat === undefined ? [] : [`ROW_FORMAT=${rowFormat}`])].sort().join(" ");
 }
