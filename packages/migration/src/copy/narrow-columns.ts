@@ -29,7 +29,7 @@ export async function refuseLostDigits(run: CopyRun, table: CopyTable, connectio
   const loss = losses.find((_, at) => row?.[at] === "1");
   if (loss === undefined) return;
   const name = quoteTable(table.schema, table.table);
-  const cause = `column ${loss.column} of ${table.route.schema}.${table.route.table} in the target is too narrow for digits or NULLs of ${name}`;
+  const cause = `column ${loss.column} of ${table.route.schema}.${table.route.table} in the target is too narrow for digits, spaces or NULLs of ${name}`;
   const stop = (remedy: string) => dmErrors.loadRun([], new Error(`${cause}; widen it (DATETIME holds times after 2038), ${remedy}`));
   // Read in a snapshot, it starts again, and must keep the widened column.
   if (table.row.high !== null) await leaveToUser(run, table, signal);

@@ -121,9 +121,18 @@ test.each([
   ["DECIMAL(12,2)", "FLOAT", "1234567.89"],
   ["DOUBLE", "DOUBLE(9,2)", "1.255"],
   ["CHAR(5)", "INT", "007"],
+  ["VARCHAR(9)", "VARCHAR(3)", "abc "],
+  ["TEXT CHARSET latin1", "VARCHAR(3)", "abc\\n"],
 ])("copying %s into an existing %s stops at %s", async (from, to, value) => {
   const copied = `CREATE TABLE t (a ${from}); INSERT INTO t VALUES ('${value}')`;
   await expect(prepare(mysql9, mariadb10, { prepared: `CREATE TABLE t (a ${to})`, copied, logged: "DO 0" })).rejects.toThrow("too narrow");
+});
+
+test("replication stops at spaces that do not fit into a shorter VARCHAR", async () => {
+  const history = { prepared: "CREATE TABLE t (a VARCHAR(3))", copied: "CREATE TABLE t (a VARCHAR(9)); INSERT t VALUES ('éé ')" };
+  await catchUp(await prepare(mysql9, mariadb10, { ...history, logged: "INSERT t VALUES ('üü ')" }));
+  expect(await mariadb10.sql("SELECT a FROM d.t")).toEqual([{ a: "éé " }, { a: "üü " }]);
+  await expect(catchUp(await prepare(mysql9, mariadb10, { ...history, logged: "INSERT t VALUES ('abc ')" }))).rejects.toThrow("36104");
 });
 
 test("using a sequence does not stop replication to MySQL", async () => {

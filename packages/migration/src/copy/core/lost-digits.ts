@@ -1,4 +1,4 @@
-/** Values that a narrower column of the target would round without an error: servers only note it, also in strict mode. */
+/** Values that a narrower column of the target would round or trim without an error: servers only note it, also in strict mode. */
 
 import {
   type ByteString,
@@ -12,7 +12,7 @@ import {
   typeFacts,
 } from "@skein/mysql";
 import { bytesOf } from "../../target/core/meta-tables.ts";
-import { floatDigits, plainInteger, replacesNull, shortTimestampMax } from "../../target/core/strictness.ts";
+import { cutsWhiteSpace, floatDigits, plainInteger, replacesNull, shortTimestampMax } from "../../target/core/strictness.ts";
 
 export interface LostDigits {
   readonly column: string;
@@ -50,6 +50,8 @@ function conditionFor(name: ByteString, { type: from }: ColumnDefinition, { type
     return from.name === "double" && to.name === "float" ? `(${name} <> ROUND(${name}) OR ABS(${name}) > 16777216)` : null;
   }
   if (isTextType(from.name) && isWhole(to)) return `CONVERT(${name} USING utf8mb4) NOT REGEXP _utf8mb4'${plainInteger.source}'`;
+  if (cutsWhiteSpace(from, to))
+    return `CHAR_LENGTH(${name}) > ${to.length ?? 0} AND ASCII(CONVERT(RIGHT(${name}, 1) USING utf8mb4)) IN (9, 10, 11, 12, 13, 32)`;
   if (!hasClock(from.name)) return null;
   if (to.name === "date") return `TIME(${name}) <> 0`;
   const [own, kept] = [from.decimals ?? 0, to.decimals ?? 0];

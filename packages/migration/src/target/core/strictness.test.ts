@@ -48,6 +48,9 @@ test.each([
   ["BIGINT", "DOUBLE", 1_000_000, 9_007_199_254_740_993n],
   ["DOUBLE", "DOUBLE(9,2)", 1.25, 1.255],
   ["VARCHAR(9)", "INT", "70", "007"],
+  ["VARCHAR(9)", "VARCHAR(3)", "ab ", "abc "],
+  ["TEXT CHARSET utf8mb4", "VARCHAR(2)", "\xf0\x9f\x98\x80\n", "\xf0\x9f\x98\x80a\n"],
+  ["VARCHAR(9) CHARSET utf16", "VARCHAR(2)", "\0a\0 ", "\0a\0 \0 "],
   ["DOUBLE", "FLOAT", 0.5, 1.23456789012],
 ])("what %s holds and %s would cut is reported", (source, target, kept, changed) => {
   const changes = changesValue(table(`a ${source}`).columns[0] as ColumnDefinition, table(`a ${target}`).columns[0] as ColumnDefinition);

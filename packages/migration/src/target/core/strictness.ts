@@ -7,6 +7,7 @@ import {
   type ColumnDefinition,
   type ColumnType,
   type DdlDialect,
+  decodeText,
   sameName,
   type TableDefinition,
   type TypeName,
@@ -174,13 +175,14 @@ function bytesMax({ name, length }: ColumnType): number {
 }
 
 /**
- * Whether the target's column would drop a part of a number or of a time: servers do that without an error under strict rules, too.
+ * Whether the target's column would drop a part of a number or of a time, or the white space at the end of a text: servers do that without an error under strict rules, too.
  * Null if it never does.
  */
 export function changesValue({ type: own }: ColumnDefinition, { type: there }: ColumnDefinition): ((value: Value) => boolean) | null {
   const family = typeFacts[there.name].family;
   if (family === "float") return roundsAsFloat(own, there);
   if (typeFacts[own.name].family === "text" && family === "integer") return (value) => value !== null && !plainInteger.test(String(value));
+  if (cutsWhiteSpace(own, there)) return (value) => endsInExcessSpace(String(value ?? ""), own, there);
   if (own.name === "decimal" && (family === "decimal" || family === "integer"))
     return fractionBeyond(there.decimals ?? 0, own.decimals ?? 0);
   if (typeFacts[own.name].family === "float" && family === "integer") return (value) => value !== null && !Number.isInteger(Number(value));
@@ -189,6 +191,17 @@ export function changesValue({ type: own }: ColumnDefinition, { type: there }: C
   if (!isClock(own.name)) return null;
   if (there.name === "date") return (value) => value !== null && /[1-9]/.test(String(value).slice(10));
   return isClock(there.name) ? fractionBeyond(there.decimals ?? 0, own.decimals ?? 0) : null;
+}
+
+/** A CHAR is not meant to keep any. */
+export function cutsWhiteSpace(own: ColumnType, there: ColumnType): boolean {
+  return typeFacts[own.name].family === "text" && there.name === "varchar" && !takesText(own, there);
+}
+
+function endsInExcessSpace(bytes: string, own: ColumnType, { length = 0 }: ColumnType): boolean {
+  if (bytes.length <= length) return false;
+  const text = decodeText(Buffer.from(bytes, "latin1"), own.charset ?? null);
+  return /[\t-\r ]/.test(text.slice(-1)) && !Iterator.from(text[Symbol.iterator]()).drop(length).next().done;
 }
 
 /** Whether the target's column would replace the source's NULL with the next id or the current time, even in strict mode. */
