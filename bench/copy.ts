@@ -10,7 +10,7 @@ import { nodeWorld } from "@skein/base";
 import type { BenchContext, Benchmark, Contender } from "@skein/cli";
 
 import { cpuSecondsOf, cpuSecondsOfEndedChildren, type DatabaseServer, findProgram, memoryOf, startMariadb } from "@skein/servers";
-import { longestTurn, watchTurns } from "../packages/cli/src/bench/turn-watch.ts";
+import { turnMetrics, watchTurns } from "../packages/cli/src/bench/turn-watch.ts";
 import { createCopyUnit } from "../packages/migration/src/copy/copy-unit.ts";
 import { subtask } from "../packages/migration/src/copy/testing/fixture.ts";
 
@@ -73,7 +73,7 @@ export const benchmark: Benchmark = {
               { name: "wall", unit: "s", better: "lower" },
               { name: "cpu", unit: "s", better: "lower" },
               { name: "rss peak", unit: "MiB", better: "lower" },
-              longestTurn,
+              ...turnMetrics,
             ],
             contenders,
             goals: {
@@ -255,7 +255,7 @@ if (process.argv[1] === self) {
     await unit.run(never);
     // Unlike VmHWM, the peak in resourceUsage() is inherited from the harness that forked this process.
     const { peakMib } = await memoryOf(world, process.pid);
-    process.stdout.write(`${JSON.stringify({ "rss peak": peakMib, [longestTurn.name]: stopWatch() })}\n`);
+    process.stdout.write(`${JSON.stringify({ "rss peak": peakMib, ...stopWatch() })}\n`);
   } else {
     const folder = await world.processes.run("mktemp", ["-d", "/tmp/skein-bench-XXXXXX"]);
     const context: BenchContext = {

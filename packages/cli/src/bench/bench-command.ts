@@ -9,7 +9,7 @@ import type { BenchCase, BenchContext, Benchmark, RunOptions } from "./benchmark
 import { type CaseSummary, type ContenderRuns, formatFigure, renderCase, summarise } from "./core/summary.ts";
 import { describeHardware, probeHardware } from "./hardware.ts";
 import { saveResult } from "./results.ts";
-import { longestTurn, watchTurns } from "./turn-watch.ts";
+import { turnMetrics, watchTurns } from "./turn-watch.ts";
 
 const benchFolder = join(checkoutFolder, "bench");
 
@@ -73,7 +73,7 @@ async function runBenchmark({ io, world, signal }: CommandContext, benchmark: Be
     for (const planned of cases) {
       const benchCase = {
         ...planned,
-        metrics: [...planned.metrics, ...(planned.contenders.some(({ runsHere }) => runsHere === true) ? [longestTurn] : [])],
+        metrics: [...planned.metrics, ...(planned.contenders.some(({ runsHere }) => runsHere === true) ? turnMetrics : [])],
       };
       const all = await runCase(bench, benchCase, options.runs);
       allRuns[benchCase.name] = all;
@@ -99,7 +99,7 @@ async function runCase(bench: BenchContext, benchCase: BenchCase, runsWanted: nu
       bench.signal.throwIfAborted();
       const stopWatch = contender.runsHere === true ? watchTurns(bench.world.clock) : null;
       const measured = await contender.run(bench);
-      const figures = stopWatch === null ? measured : { ...measured, [longestTurn.name]: stopWatch() };
+      const figures = { ...measured, ...stopWatch?.() };
       kept.push(figures);
       const texts = benchCase.metrics.map(({ name, unit }) => `${name} ${formatFigure(figures[name] ?? Number.NaN)} ${unit}`);
       bench.say(`${benchCase.name}, run ${round} of ${runs}, ${contender.name}: ${texts.join(", ")}`);
