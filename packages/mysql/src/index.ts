@@ -33,6 +33,7 @@ export {
   type Position,
   parseBinlogFileName,
   parsePosition,
+  withoutFolder,
 } from "./binlog/core/position.ts";
 export { startTransactionClause } from "./binlog/core/query-event.ts";
 export type { JsonEdit, PartialRow, RowDecoder } from "./binlog/core/row-decoder.ts";

@@ -186,6 +186,13 @@ describe("task.yaml", () => {
     expect(message(() => makeSubtasks(parseTask(base), new Map()))).toContain("[code=20031:");
   });
 
+  test.each(["./", "/var/lib/mysql/"])("the folder %s in binlog-name is left out", (folder) => {
+    const yaml = base
+      .replace("task-mode: all", "task-mode: incremental")
+      .replace("mydumper-thread: 8", `meta: {binlog-name: ${folder}bin.000014}`);
+    expect(makeSubtasks(parseTask(yaml), sources)[0]?.meta?.binlogName).toBe("bin.000014");
+  });
+
   test("keys without values, deprecated keys and inline blocks are taken", () => {
     const task = parseTask(
       `${base.replace("mydumper-thread: 8", "mydumper: {threads: 2, extra-args: '--consistency none'}, meta: null")}is-sharding: null\nheartbeat-update-interval: 1\nenable-heartbeat: false\nansi-quotes: false\nremove-meta: true\n`,

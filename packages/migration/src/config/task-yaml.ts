@@ -3,6 +3,7 @@
  * only subtasks are stored.
  */
 
+import { withoutFolder } from "@skein/mysql";
 import { stringify } from "yaml";
 import { dmErrors } from "../errors.ts";
 import { checkTaskFile, checkTaskRules, taskWarnings } from "./check-task-file.ts";
@@ -68,7 +69,7 @@ export function makeSubtasks(
   return taskParts(task.shape, options.readFile).map((part) => {
     const source = sources.get(part.sourceId);
     if (source === undefined) throw dmErrors.sourceNotDeployed([part.sourceId]);
-    const meta = task.mode === "incremental" ? part.meta : null;
+    const meta = task.mode === "incremental" ? part.meta && { ...part.meta, binlogName: withoutFolder(part.meta.binlogName) } : null;
     if (meta !== null && meta.binlogName === "" && !(source.enableGtid && meta.binlogGtid !== ""))
       throw dmErrors.metaMissing([`mysql-instance: source ${source.sourceId}: `]);
     return withSource({ ...part, meta, to: dbConfigOf(part.to, decrypt) }, source, decrypt);

@@ -16,6 +16,7 @@ import {
   openConnection,
   type Position,
   parseGtidSet,
+  withoutFolder,
 } from "@skein/mysql";
 import type { SourceConfig } from "../config/source-config.ts";
 import { dmErrors } from "../errors.ts";
@@ -100,7 +101,8 @@ export async function formatOf(world: World, log: SourceLog, file: string, signa
 
 /** The file named by the source's settings; null if they name none. */
 export async function configuredStart(world: World, log: SourceLog, source: SourceConfig, signal: AbortSignal): Promise<string | null> {
-  const { relayBinlogName: name, relayBinlogGtid: gtids } = source;
+  const name = withoutFolder(source.relayBinlogName);
+  const gtids = source.relayBinlogGtid;
   if (source.enableGtid && gtids !== "") {
     const { endpoint, flavor } = log;
     for (const { file } of log.files.toReversed()) {

@@ -1,6 +1,6 @@
 /** One source's part in the coordination, for one run of its stream: its shards, which of them are held, and when they are released. */
 import type { World } from "@skein/base";
-import { formatPosition, type Position, type ReferencesSpec, type TableDefinition } from "@skein/mysql";
+import { formatPosition, type Position, parsePosition, type ReferencesSpec, type TableDefinition } from "@skein/mysql";
 import type { SubtaskConfig } from "../config/subtask-config.ts";
 import { dmErrors } from "../errors.ts";
 import { hasOtherExtracts } from "../extracted/others-rows.ts";
@@ -8,7 +8,7 @@ import type { OnlineDdl } from "../filter/core/online-ddl.ts";
 import type { Router } from "../filter/core/router.ts";
 import type { EventPlace, LogOrder } from "../sync/core/log-order.ts";
 import type { NetChanges } from "../sync/core/net-changes.ts";
-import { type Operators, operatorPosition } from "../sync/core/operators.ts";
+import type { Operators } from "../sync/core/operators.ts";
 import { keyOf } from "../sync/core/table-key.ts";
 import type { Tables } from "../sync/tables.ts";
 import type { CheckpointStore } from "../target/checkpoint-store.ts";
@@ -288,7 +288,7 @@ export class SourceShards {
     this.#waits = waitsOf(groups, circles, this.#source, rules);
     const { conflict } = this.#waits;
     // `binlog skip` and `binlog replace` need no position for a conflict, as for an error.
-    operators.noteConflict(conflict === null ? null : operatorPosition(conflict.shard.waiting.place.position));
+    operators.noteConflict(conflict === null ? null : parsePosition(conflict.shard.waiting.place.position));
     const waiting = new Set(groups.flatMap((group) => stillWaiting(group, this.#source, rules).map(refKey)));
     const released = held.filter(([, cause]) => this.#isInstructedAnew(cause) || !waiting.has(refKey(cause.shard)));
     return new Map(released.map(([key, cause]) => [key, { ...cause, instructions: this.instructionsAt(cause.start) }]));

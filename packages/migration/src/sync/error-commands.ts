@@ -1,11 +1,19 @@
 /** `binlog skip | replace | inject | revert | list`: instructions for the statement that stopped a unit. */
 import { isCodedError, type World } from "@skein/base";
-import { formatPosition, type Position, parseStatements, type QueryEvent, statementSchema, statementTables } from "@skein/mysql";
+import {
+  formatPosition,
+  type Position,
+  parsePosition,
+  parseStatements,
+  type QueryEvent,
+  statementSchema,
+  statementTables,
+} from "@skein/mysql";
 import type { SubtaskConfig } from "../config/subtask-config.ts";
 import { asCodedError, dmErrors, handlingOf, isServerFault } from "../errors.ts";
 import { binlogWords } from "../shard/core/verdict.ts";
 import { excerpt } from "./core/excerpt.ts";
-import { Operators, operatorPosition } from "./core/operators.ts";
+import { Operators } from "./core/operators.ts";
 import { keyOf } from "./core/table-key.ts";
 
 export interface OperatorCommand {
@@ -44,7 +52,7 @@ export function runOperatorCommand(
   source: { readonly sourceId: string; readonly flavor: "mysql" | "mariadb" },
 ): string {
   if (op === "List") return operators.listJson();
-  const trouble = binlogPos === "" ? operators.trouble : { position: operatorPosition(binlogPos), isDdl: true };
+  const trouble = binlogPos === "" ? operators.trouble : { position: parsePosition(binlogPos), isDdl: true };
   if (trouble === null) throw dmErrors.syncClosed([`source '${source.sourceId}' has no error`]);
   const { position, isDdl } = trouble;
   if (!isDdl && op !== "Revert") {

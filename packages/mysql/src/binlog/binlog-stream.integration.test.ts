@@ -465,7 +465,10 @@ describe("MySQL only", () => {
     // The head of a new file lists tagged ones in their binary form.
     await connection.execute("FLUSH LOGS");
     const fresh = await currentPosition(connection);
-    expect((await gtidSetAt(world, adminLogin(server), fresh, { serverId: 10, flavor: "mysql" })).toString()).toBe(end.gtidSet?.toString());
+    for (const file of [fresh.file, `./${fresh.file}`]) {
+      const counted = await gtidSetAt(world, adminLogin(server), { ...fresh, file }, { serverId: 10, flavor: "mysql" });
+      expect(counted.toString(), file).toBe(end.gtidSet?.toString());
+    }
   });
 });
 

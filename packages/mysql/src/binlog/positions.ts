@@ -104,12 +104,12 @@ export async function gtidSetAt(
     untilEnd: true,
     ...(options.signal === undefined ? {} : { signal: options.signal }),
   });
+  // As the server spells it.
+  let file: string | undefined;
   for await (const batch of events) {
     for (const event of batch) {
-      if (
-        event.end.file !== position.file ||
-        (event.end.offset > position.offset && event.kind !== "format" && event.kind !== "previousGtids")
-      )
+      file ??= event.end.file;
+      if (event.end.file !== file || (event.end.offset > position.offset && event.kind !== "format" && event.kind !== "previousGtids"))
         return set;
       if (event.end.gtidSet !== null) set = event.end.gtidSet;
     }

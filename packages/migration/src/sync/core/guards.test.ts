@@ -1,8 +1,8 @@
-import { type Position, parseGtidSet } from "@skein/mysql";
+import { type Position, parseGtidSet, parsePosition } from "@skein/mysql";
 import { describe, expect, test } from "vitest";
 import { LagMeter } from "./lag.ts";
 import { horizonStepBytes, horizonStepTransactions, LogOrder } from "./log-order.ts";
-import { Operators, operatorPosition } from "./operators.ts";
+import { Operators } from "./operators.ts";
 import { PositionGuard } from "./position-guard.ts";
 
 const at = (offset: number, file = "bin.000001"): Position => ({ file, offset, gtidSet: null });
@@ -88,7 +88,7 @@ describe("S12: lag", () => {
 
 test("a position has either skip or replace, plus inject; revert removes them all", () => {
   const operators = new Operators();
-  const position = operatorPosition("bin.000003:154");
+  const position = parsePosition("bin.000003:154");
   operators.set({ kind: "skip", position, sqls: [] });
   operators.set({ kind: "replace", position, sqls: ["DROP TABLE a.b"] });
   operators.set({ kind: "inject", position, sqls: ["CREATE TABLE a.b (c INT)"] });

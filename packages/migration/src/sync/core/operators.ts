@@ -1,5 +1,5 @@
 /** What an operator chose to do with the statement at a position: `binlog skip | replace | inject | revert | list`. */
-import { comparePositions, formatPosition, type Position, parsePosition } from "@skein/mysql";
+import { comparePositions, formatPosition, type Position } from "@skein/mysql";
 
 export type OperatorKind = "skip" | "replace" | "inject";
 
@@ -106,11 +106,6 @@ export class Operators {
       })),
     );
   }
-}
-
-/** `mysql-bin.000001:3270`, `(mysql-bin.000001, 3270)`; throws a RangeError on anything else. */
-export function operatorPosition(text: string): Position {
-  return parsePosition(text);
 }
 
 function placeOf({ file, offset }: Position): string {

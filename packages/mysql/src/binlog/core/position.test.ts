@@ -8,6 +8,7 @@ test("positions print and read back", () => {
   expect(formatPosition(at("mysql-bin.000001", 1234))).toBe("(mysql-bin.000001, 1234)");
   expect(parsePosition("(mysql-bin.000001, 1234)")).toEqual(at("mysql-bin.000001", 1234));
   expect(parsePosition("mysql-bin|000002.000001:9000000000")).toEqual(at("mysql-bin|000002.000001", 9_000_000_000));
+  for (const folder of ["./", "/var/lib/mysql/", "C:\\data\\"]) expect(parsePosition(`${folder}bin.000001:4`)).toEqual(at("bin.000001", 4));
   for (const text of ["", "x", "(a, b)", "(a, 99999999999999999)"]) expect(() => parsePosition(text)).toThrow(RangeError);
 });
 

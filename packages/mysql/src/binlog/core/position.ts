@@ -30,6 +30,9 @@ export function parseBinlogFileName(file: string): BinlogFileName | null {
   return { base: match[1] as string, suffix: match[2] === undefined ? 0 : Number(match[2]), sequence: Number(match[3]) };
 }
 
+/** A server's index file lists its binlogs with their folder. MySQL accepts such a name, but its events have the bare one. */
+export const withoutFolder = (file: string): string => file.slice(Math.max(file.lastIndexOf("/"), file.lastIndexOf("\\")) + 1);
+
 /** By relay suffix, base name, number (`.999999` before `.1000000`), then offset; a file without a name is before all others. */
 export function comparePositions(a: Position, b: Position): number {
   return compareBinlogFiles(a.file, b.file) || a.offset - b.offset;
@@ -71,5 +74,5 @@ export function parsePosition(text: string): Position {
   const match = /^\s*\(\s*(.*?)\s*,\s*(\d{1,16})\s*\)\s*$/.exec(text) ?? /^\s*(\S+):(\d{1,16})\s*$/.exec(text);
   const offset = Number(match?.[2]);
   if (match === null || !Number.isSafeInteger(offset)) throw new RangeError(`no binlog position: ${text.slice(0, 200)}`);
-  return { file: match[1] as string, offset, gtidSet: null };
+  return { file: withoutFolder(match[1] as string), offset, gtidSet: null };
 }
