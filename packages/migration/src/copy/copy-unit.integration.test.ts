@@ -531,6 +531,21 @@ describe.each([
     });
   });
 
+  test("only the rows that `where` selects have to fit a narrower column, with their times in UTC", async () => {
+    await clean(source, target);
+    await source.sql(`CREATE DATABASE d; CREATE TABLE d.t (id INT PRIMARY KEY, v DECIMAL(9,4), at TIMESTAMP NULL);
+      INSERT d.t VALUES (1, 1.23, FROM_UNIXTIME(86400)), (2, 1.2345, NULL), (3, 1, FROM_UNIXTIME(15 * 3600))`);
+    await target.sql("CREATE DATABASE d; CREATE TABLE d.t (id INT PRIMARY KEY, v DECIMAL(9,2), at DATE)");
+    const usual = subtask(source, target, { mode: "full", timezone: "+09:00" });
+    const copyWhere = async (where: string) => {
+      await target.sql("DROP DATABASE IF EXISTS dm_meta; TRUNCATE d.t");
+      await copy({ ...usual, dumper: { ...usual.dumper, where } });
+    };
+    for (const where of ["id = 2", "id = 3"]) await expect(copyWhere(where)).rejects.toThrow("too narrow");
+    await copyWhere("id = 1 OR id > 3");
+    expect(await target.sql("SELECT v, at FROM d.t")).toEqual([{ v: "1.23", at: "1970-01-02" }]);
+  });
+
   test("a shard notices lost digits although it set out to create the table itself", async () => {
     await clean(source, target);
     await source.sql("CREATE DATABASE d; CREATE TABLE d.s1 (v DECIMAL(5,1)); CREATE TABLE d.s2 (v DECIMAL(6,3))");

@@ -38,12 +38,23 @@ export async function* streamWhere(
   where: RowCondition | null,
   signal: AbortSignal,
 ): AsyncGenerator<RowPacketBatch, void, void> {
-  if (where === null) return yield* streamWhole(connection, sql, signal);
+  await using _session = await sessionFor(connection, where, signal);
+  yield* streamWhole(connection, sql, signal);
+}
+
+/** Like `streamWhere`, for a small result. */
+export async function queryWhere(connection: Connection, sql: ByteString, where: RowCondition | null, signal: AbortSignal) {
+  await using _session = await sessionFor(connection, where, signal);
+  return await connection.query(sql, signal);
+}
+
+async function sessionFor(connection: Connection, where: RowCondition | null, signal: AbortSignal): Promise<AsyncDisposable | null> {
+  if (where === null) return null;
   await connection.execute(`SET character_set_client = utf8mb4, character_set_connection = utf8mb4, time_zone = ${where.zone}`, signal);
-  try {
-    yield* streamWhole(connection, sql, signal);
-  } finally {
-    // A result that is abandoned ends its connection.
-    if (connection.isOpen) await connection.execute("SET NAMES binary, time_zone = '+00:00'");
-  }
+  return {
+    async [Symbol.asyncDispose]() {
+      // A result that is abandoned ends its connection.
+      if (connection.isOpen) await connection.execute("SET NAMES binary, time_zone = '+00:00'");
+    },
+  };
 }

@@ -12,11 +12,11 @@ import {
   typeFacts,
 } from "@skein/mysql";
 import { bytesOf } from "../../target/core/meta-tables.ts";
-import { cutsWhiteSpace, floatDigits, plainInteger, replacesNull, shortTimestampMax } from "../../target/core/strictness.ts";
+import { cutsWhiteSpace, floatDigits, plainInteger, replacesNull } from "../../target/core/strictness.ts";
 
 export interface LostDigits {
   readonly column: string;
-  /** True for rows whose value would change in the target. */
+  /** True for rows whose value would change in the target, in a session of any time zone. */
   readonly condition: ByteString;
 }
 
@@ -35,7 +35,7 @@ export function lostDigits(source: TableDefinition, target: TableDefinition, has
     const conditions = [
       conditionFor(name, column, to),
       ...floatConditions(name, column, to),
-      mayOverflow ? `${name} > '${shortTimestampMax}'` : null,
+      mayOverflow ? `UNIX_TIMESTAMP(${name}) >= ${2 ** 31}` : null,
     ];
     if (column.nullable && replacesNull(column, to)) conditions.push(`${name} IS NULL`);
     return conditions.flatMap((condition) => (condition === null ? [] : [{ column: column.name, condition }]));
@@ -53,7 +53,7 @@ function conditionFor(name: ByteString, { type: from }: ColumnDefinition, { type
   if (cutsWhiteSpace(from, to))
     return `CHAR_LENGTH(${name}) > ${to.length ?? 0} AND ASCII(CONVERT(RIGHT(${name}, 1) USING utf8mb4)) IN (9, 10, 11, 12, 13, 32)`;
   if (!hasClock(from.name)) return null;
-  if (to.name === "date") return `TIME(${name}) <> 0`;
+  if (to.name === "date") return from.name === "timestamp" ? `UNIX_TIMESTAMP(${name}) % 86400 <> 0` : `TIME(${name}) <> 0`;
   const [own, kept] = [from.decimals ?? 0, to.decimals ?? 0];
   return hasClock(to.name) && own > kept ? `MICROSECOND(${name}) % ${10 ** (6 - kept)} <> 0` : null;
 }
