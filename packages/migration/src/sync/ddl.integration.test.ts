@@ -72,8 +72,19 @@ const mariadb: readonly Case[] = [
     "temporary tables that change names among themselves, and beside a real one, in one statement",
     5,
     `CREATE TABLE t (id INT PRIMARY KEY); INSERT INTO t VALUES (1); CREATE TABLE u LIKE t; INSERT INTO u VALUES (2), (3); CREATE TABLE v LIKE t; INSERT INTO v VALUES (4);
-     CREATE TEMPORARY TABLE t (v INT); CREATE TEMPORARY TABLE u (v INT); SET timestamp = UNIX_TIMESTAMP() + 100; RENAME TABLE t TO x, u TO t, x TO u;
-     RENAME TABLE u TO z, v TO w; SET timestamp = DEFAULT; DROP TEMPORARY TABLE t, z; INSERT INTO t VALUES (5)`,
+     CREATE TEMPORARY TABLE t (v INT); CREATE TEMPORARY TABLE u (v INT); DO SLEEP(2); RENAME TABLE t TO x, u TO t, x TO u;
+     RENAME TABLE u TO z, v TO w; DROP TEMPORARY TABLE t, z; INSERT INTO t VALUES (5)`,
+  ],
+  [
+    "real tables change places at a time that is ahead of the server's, as on a replica",
+    3,
+    `CREATE TABLE t (id INT PRIMARY KEY); INSERT INTO t VALUES (1); CREATE TABLE u LIKE t; INSERT INTO u VALUES (2), (3);
+     SET timestamp = UNIX_TIMESTAMP() + 100; RENAME TABLE t TO x, u TO t, x TO u`,
+  ],
+  [
+    "a sequence takes the name of one that was renamed",
+    1,
+    "CREATE SEQUENCE s; DO NEXTVAL(s); RENAME TABLE s TO s_old; CREATE SEQUENCE s START 500; DROP SEQUENCE s_old",
   ],
   [
     "SET STATEMENT … FOR, and CREATE OR REPLACE",

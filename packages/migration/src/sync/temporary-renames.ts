@@ -4,6 +4,7 @@ import { outlineEvent } from "./core/logged-statement.ts";
 import {
   certainlyTemporary,
   keyOfPlace,
+  localSeconds,
   type Present,
   type Rename,
   RenameEvidence,
@@ -26,7 +27,7 @@ export async function realRenames(
   const renames = renamesOf(outline, event.schema);
   // Queried before reading the binlog, so that any later change appears there.
   const present = await atSource(options, renames, signal);
-  const temporary = certainlyTemporary(renames, present, event.timestamp);
+  const temporary = certainlyTemporary(renames, present, localSeconds(event));
   const real: Rename[] = [];
   for (const rename of renames) {
     const isTaken = renames.some(({ to }) => keyOfPlace(to) === keyOfPlace(rename.from));

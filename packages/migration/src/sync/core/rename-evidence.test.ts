@@ -18,6 +18,7 @@ function weigh(evidence: RenameEvidence, ...statements: readonly string[]) {
 test.each([
   ["CREATE TABLE t (id INT)", "real"],
   ["CREATE TABLE IF NOT EXISTS t (id INT)", "real"],
+  ["CREATE SEQUENCE t", "real"],
   ["RENAME TABLE w TO t", "real"],
   ["ALTER TABLE u ADD v INT", "real"],
   ["DROP TABLE u", "real"],

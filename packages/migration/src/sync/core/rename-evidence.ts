@@ -2,7 +2,7 @@
  * MariaDB logs renames of temporary tables like any other. Later uses of the two names show which it was: a real table appears under its
  * new name, whereas renaming a temporary one leaves the real table in place.
  */
-import { type StatementOutline, schemaOfName } from "@skein/mysql";
+import { type QueryEvent, type StatementOutline, schemaOfName } from "@skein/mysql";
 import { keyOf } from "./table-key.ts";
 import type { PlaceName } from "./written-statement.ts";
 
@@ -30,6 +30,14 @@ export type Present = ReadonlyMap<string, number | null>;
 
 /** The times of files come from a clock that may be some milliseconds behind the server's. */
 const clockSeconds = 1;
+
+/**
+ * When the statement ran, or earlier, by the clock of the server that logged it. A replica logs its primary's time; if that is ahead, the duration
+ * is negative.
+ */
+export function localSeconds({ timestamp, executionSeconds }: Pick<QueryEvent, "timestamp" | "executionSeconds">): number {
+  return timestamp + Math.min(0, executionSeconds | 0);
+}
 
 /**
  * The renames that did not affect real tables: a table that has had its name since before the statement was not renamed by it, and neither
@@ -80,7 +88,7 @@ export class RenameEvidence {
   ofStatement(outline: StatementOutline, defaultSchema: string): RenameKind | null {
     if (outline.isTemporary) return null;
     // MariaDB logs CREATE TABLE IF NOT EXISTS only if it created the table, but always logs DROP TABLE IF EXISTS.
-    const isCreate = outline.what.startsWith("create table");
+    const isCreate = /^create (?:table|sequence)/.test(outline.what);
     const saysNothing = outline.orReplace || (outline.ifExists && !isCreate);
     for (const each of outline.names) {
       if (each.role !== "subject" && each.role !== "newName") continue;
