@@ -53,6 +53,8 @@ export function parseOne(cursor: TokenCursor): DdlStatement {
       cursor.eat("TABLE");
       const table = cursor.tableName();
       skipWaitOption(cursor);
+      // MariaDB's ORACLE mode accepts and ignores these.
+      if (cursor.eatOneOf("DROP", "REUSE") !== undefined) cursor.expect("STORAGE");
       return { kind: "truncateTable", table };
     }
     case "(":
