@@ -50,6 +50,6 @@ function warnOfLostEmoji(options: DdlHandlerOptions, event: QueryEvent): void {
 }
 
 /** No other CREATE TABLE is logged inside a transaction. */
-function isCreateSelect({ sql, endsTransaction }: QueryEvent): boolean {
+export function isCreateSelect({ sql, endsTransaction }: QueryEvent): boolean {
   return !endsTransaction && generatedLayout.test(sql);
 }

@@ -141,6 +141,25 @@ test("a bulk load has its table sampled at once, since the source may not have k
   }
 });
 
+test("a table that CREATE TABLE … SELECT makes is compared at once, since with IGNORE the source may drop a logged row", async () => {
+  const copied = "CREATE TABLE t (id INT); INSERT t VALUES (1), (2), (2), (3)";
+  const config = comparingRows(await prepare(mariadb, mysql, { copied, logged: "DO 0" }));
+  const running = start(config);
+  const warningsAfter = async (sql: string) => {
+    await mariadb.sql(sql);
+    await synced(running, config);
+    return await comparedWarnings(running);
+  };
+  try {
+    expect(await warningsAfter("CREATE TABLE d.whole (PRIMARY KEY (id)) SELECT DISTINCT id FROM d.t")).toEqual([]);
+    const warnings = await warningsAfter("CREATE TABLE d.u (PRIMARY KEY (id)) IGNORE SELECT * FROM d.t");
+    const hasLostRow = (await mariadb.sql("SELECT id FROM d.u")).length < 3;
+    expect(warnings.map(({ code }) => code)).toEqual(hasLostRow ? [36174] : []);
+  } finally {
+    await running.kill();
+  }
+});
+
 test("a row filter does not take a virtual column that the binlog lacks for NULL", async () => {
   await using source = await startMariadb(world, { release: "mariadb-11" });
   const copied = "CREATE TABLE t (id INT PRIMARY KEY, g INT AS (id * 2) VIRTUAL); INSERT t (id) VALUES (1), (2), (3)";

@@ -4,6 +4,7 @@ import { textLiteral } from "../target/core/meta-tables.ts";
 import { isOftenCopied, rebuildsTable, tookLong } from "./core/altered-tables.ts";
 import { concernedNames, type PlaceName } from "./core/written-statement.ts";
 import type { DdlHandlerOptions } from "./ddl-options.ts";
+import { isCreateSelect } from "./generated-create.ts";
 import type { LoggedDdl } from "./logged-ddl.ts";
 
 /** Call after each statement, also if a filter or an operator kept it from the target. */
@@ -29,6 +30,9 @@ export async function noteAlteredTables(
       const isRebuilt = isKnown ? rebuildsTable(alter, alteration.before, last.table) : alter === undefined;
       return altered.add(names, isRebuilt || tookLong(event, alter));
     }
+    case "create table":
+      // With IGNORE, which is not logged, MariaDB may drop rows that it has logged.
+      return isCreateSelect(event) ? altered.add(names, false) : undefined;
     case "create index":
     case "drop index": {
       const isCopy = (alteration !== undefined && isOftenCopied(alteration.before)) || /\bCOPY\b|\bPRIMARY\b/i.test(event.sql);
