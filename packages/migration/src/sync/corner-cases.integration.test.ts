@@ -444,6 +444,27 @@ test("global settings of the servers change nothing", async () => {
   expect(await expectEqual(mariadb, other, "d")).toBe(2);
 });
 
+test("a server that shows versioned tables as of a past time has its current rows copied", async () => {
+  const copied = `CREATE TABLE t (a INT) WITH SYSTEM VERSIONING; INSERT t VALUES (1); SET GLOBAL system_versioning_asof = NOW(6);
+    UPDATE t SET a = 2`;
+  await prepare(mariadb, other, { copied, logged: "SET GLOBAL system_versioning_asof = DEFAULT" });
+  expect(await other.sql("SELECT a FROM d.t")).toEqual([{ a: "2" }]);
+});
+
+test.each(["", "pessimistic"] as const)(
+  "a database that is created again has its new collation, with shard-mode '%s'",
+  async (shardMode) => {
+    const logged = `CREATE DATABASE e; RENAME TABLE t TO e.t; DROP DATABASE e;
+      CREATE DATABASE e COLLATE latin1_german1_ci; CREATE TABLE e.n (v CHAR(1)); INSERT e.n VALUES ('a')`;
+    try {
+      await catchUp({ ...(await prepare(mariadb, mysql, { copied: twoRows, logged })), shardMode });
+      expect(await mysql.sql("SELECT COLLATION(v) c FROM e.n")).toEqual([{ c: "latin1_german1_ci" }]);
+    } finally {
+      for (const server of [mariadb, mysql]) await server.sql("DROP DATABASE IF EXISTS e");
+    }
+  },
+);
+
 test("statements that follow a deadlock are applied once", async () => {
   const config = await prepare(mariadb, other, {
     copied: `${parent}; ${child}; ${twoRows}`,

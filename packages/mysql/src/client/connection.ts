@@ -394,12 +394,12 @@ function executeResult(ok: OkPacket | null): ExecuteResult {
 
 /**
  * Settings that only later versions have, put back to their defaults. Otherwise a server may hide generated keys that its binlog has,
- * show options that nobody gave, or pass over a statement whose table is missing.
+ * show options that nobody gave or rows of the past, or pass over a statement whose table is missing.
  */
 const laterDefaults = {
   mysql:
     " /*!80011 , SESSION show_create_table_verbosity = OFF */ /*!80030 , SESSION show_gipk_in_create_table_and_information_schema = ON */",
-  mariadb: " /*M!100502 , SESSION sql_if_exists = OFF */",
+  mariadb: " /*M!100304 , SESSION system_versioning_asof = DEFAULT */ /*M!100502 , SESSION sql_if_exists = OFF */",
 };
 
 /** The mode decides these. With other values the server would misread the text that is sent. */

@@ -404,10 +404,15 @@ class Tracker implements SchemaTracker {
   #createDatabase(statement: Extract<DdlStatement, { kind: "createDatabase" }>, session: SessionFacts): readonly TrackedChange[] {
     const name = this.#stored(statement.name);
     const known = this.#schemas.get(this.#key(name));
-    if (known !== undefined && !statement.orReplace) return [];
+    if (known !== undefined && statement.ifNotExists) return [];
     const usual = serverSchema(this.#options, name);
     const server = { name, ...resolveCharset({ collation: session.serverCollation }, usual, this.#context(usual, session)) };
     const schema = { name, ...resolveCharset(statement.options, server, this.#context(server, session)) };
+    // The server accepted it, so the known one has been dropped. Its tables may still be needed, but its defaults are out of date.
+    if (known !== undefined && !statement.orReplace) {
+      known.definition = schema;
+      return [];
+    }
     this.#schemas.set(this.#key(name), { definition: schema, tables: new Map() });
     const dropped: TrackedChange[] = known === undefined ? [] : [{ kind: "schemaDropped", name, tables: [...known.tables.values()] }];
     return [...dropped, { kind: "schemaCreated", schema }];
