@@ -314,7 +314,7 @@ export class DdlHandler {
     const [table] = names;
     const runs = way.kind === "rebuilt" || way.kind === "asWritten";
     if (runs && logged.isLetPass()) await refuseOtherExtracts(this.#options, renamesOf(outline, event.schema), event);
-    if (runs && table !== undefined) await refuseRemoteEngine(this.#options.target, logged, table, signal);
+    if (runs && table !== undefined) await refuseRemoteEngine(this.#options, logged, table, signal);
     if (runs && table !== undefined && !this.#steps.isRepeat) await warnOfLeftovers(this.#options, logged, table, signal);
     if (runs && outline.what === "alter table" && table !== undefined) {
       await refuseSharedAlter(this.#options, table, logged.tryStatements(), event, signal);

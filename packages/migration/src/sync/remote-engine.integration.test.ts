@@ -24,7 +24,8 @@ test("a FEDERATED table's remote rows are never written through the target", asy
   expect(await checkTask(world, [full])).toMatchObject({ passed: false, text: expect.stringContaining("36202") });
   expect(await target.sql("SHOW TABLES FROM d")).toEqual([]);
 
-  await target.sql(create);
+  await source.sql("CREATE USER another; GRANT ALL ON remote.* TO another");
+  await target.sql(create.replace(`${source.user}:${source.password}@`, "another@"));
   await expect(copyWith(full)).rejects.toMatchObject(refusal);
   expect(await checkTask(world, [config])).toMatchObject({ passed: false, text: expect.stringContaining("36202") });
 
@@ -39,4 +40,7 @@ test("a FEDERATED table's remote rows are never written through the target", asy
 
   const like = await prepareWith(`${create.replace("d.f", "remote.f")}; CREATE TABLE f LIKE remote.f`);
   await expect(catchUp(like)).rejects.toThrow("36202");
+  await source.sql("DROP TABLE remote.f");
+  const byDefault = await prepareWith(`SET default_storage_engine = FEDERATED; ${create.replace("ENGINE=FEDERATED", "")}`);
+  await expect(catchUp(byDefault)).rejects.toThrow("36202");
 });

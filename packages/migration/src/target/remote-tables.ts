@@ -22,8 +22,10 @@ export async function remoteRowsError(target: Server, own: TableDefinition, ther
   return isShared ? dmErrors.remoteRows([quoteTable(schema, name), engine]) : null;
 }
 
-/** Spider may have it in the comment. */
+/** Spider may have it in the comment. Another account reaches the same rows. */
 function addressOf({ engine = "", options = [], comment }: TableDefinition): string {
-  const address = options.filter((option) => /^`?(?:CONNECTION|REMOTE_|DBNAME|TABNAME)/i.test(option));
+  const address = options
+    .filter((option) => /^`?(?:CONNECTION|REMOTE_|DBNAME|TABNAME)/i.test(option))
+    .map((option) => option.replace(/:\/\/.*@/s, "://"));
   return JSON.stringify([engine.toLowerCase(), address.toSorted(), /^spider$/i.test(engine) ? comment : null]);
 }
