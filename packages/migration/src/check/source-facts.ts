@@ -13,7 +13,7 @@ import {
 import type { DbConfig, SubtaskConfig, TableFilterRules } from "../config/subtask-config.ts";
 import { endpointOf } from "../endpoint.ts";
 import { dmErrors } from "../errors.ts";
-import { compilePattern } from "../filter/core/name-pattern.ts";
+import { compilePattern, isPlainName } from "../filter/core/name-pattern.ts";
 import { createOnlineTables } from "../filter/core/online-ddl.ts";
 import { createListFilter, createTableFilter, isSystemSchema } from "../filter/core/table-filter.ts";
 import { selectionOf } from "../filter/core/table-selection.ts";
@@ -156,6 +156,15 @@ export function overruledEntries({ subtask, tables }: Source): string[] {
       ? []
       : `ignore-${kind} has no effect beside do-${kind}, so ${quoteTable(kept.schema, kept.table)} is migrated; narrow do-${kind}`;
   });
+}
+
+/** A table has to be in both lists. Names the databases of which that leaves nothing. */
+export function emptiedSchemas({ subtask }: Source): string[] {
+  const { doDbs, doTables } = subtask.blockAllowList;
+  const filter = filterOf({ doTables }, subtask);
+  return doDbs
+    .filter((schema) => isPlainName(schema) && !isSystemSchema(schema) && !filter.schemaAllowed(schema))
+    .map((schema) => `do-dbs: "${schema}" has no entry in do-tables, so none of its tables is migrated`);
 }
 
 const filterOf = (entry: Partial<TableFilterRules>, subtask: SubtaskConfig) =>

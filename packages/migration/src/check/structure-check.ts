@@ -28,7 +28,7 @@ import {
 import { outsideUnionRisks } from "./outside-unions.ts";
 import { type RoutedSchema, readRoutedSchemas, schemaRisks } from "./schema-defaults.ts";
 import { serverRisks } from "./server-risks.ts";
-import { overruledEntries, readTables, type Source, unmatchedEntries } from "./source-facts.ts";
+import { emptiedSchemas, overruledEntries, readTables, type Source, unmatchedEntries } from "./source-facts.ts";
 import { switchedCheckRisks } from "./source-programs.ts";
 import { strayTableRisks } from "./stray-tables.ts";
 import { tableRisks } from "./table-risks.ts";
@@ -77,9 +77,12 @@ export async function structureProblems(
         warning({ message: `${entry} at ${subtask.from.host}:${subtask.from.port}; check its spelling and the account's privileges` }),
       );
     problems.push(
-      ...[...overruledEntries(source), ...source.likeSystemSchemas.map(describeLeftOut), ...routeRisks(subtask, tables)].map((message) =>
-        warning({ message }),
-      ),
+      ...[
+        ...overruledEntries(source),
+        ...emptiedSchemas(source),
+        ...source.likeSystemSchemas.map(describeLeftOut),
+        ...routeRisks(subtask, tables),
+      ].map((message) => warning({ message })),
     );
     const definitions = tables.flatMap(({ definition }) => definition ?? []);
     if (replicates) problems.push(...rowFilterProblems(subtask, definitions));

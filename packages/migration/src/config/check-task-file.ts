@@ -125,6 +125,11 @@ export function taskWarnings(shape: TaskShape): string[] {
     warnings.push(
       `no instance names \`block-allow-list\` ${idle.join(", ")}, and ${whole.join(", ")} has none: all its tables are migrated`,
     );
+  for (const [name, rule] of Object.entries(shape.filters)) {
+    const { events, sqlPatterns } = filterKeys.read(rule, `filters.${name}`);
+    if (events.length + sqlPatterns.length === 0)
+      warnings.push(`filter ${name} has neither \`events\` nor \`sql-pattern\`, so it has no effect`);
+  }
   return warnings;
 }
 

@@ -67,6 +67,13 @@ describe("task.yaml", () => {
     expect(parseTask(task(lists, ", block-allow-list: shop")).warnings).toEqual([]);
   });
 
+  test("a filter that names no events is reported", () => {
+    const warningsOf = (keys: string) =>
+      parseTask(task(`filters: {f: {schema-pattern: shop, action: Ignore${keys}}}`, ", filter-rules: [f]")).warnings;
+    expect(warningsOf("")).toEqual(["filter f has neither `events` nor `sql-pattern`, so it has no effect"]);
+    for (const keys of [", events: [delete]", ", sql-pattern: [^DROP]"]) expect(warningsOf(keys)).toEqual([]);
+  });
+
   test.each(["do-tables", "ignore-tables"])("an entry of %s needs a database", (key) => {
     const lists = `block-allow-list:\n  b:\n    ${key}:\n      - {db-name: shop}\n      - {tbl-name: orders}`;
     expect(() => admit(task(lists, ", block-allow-list: b"))).toThrow(/`db-name` is required.*pay.yaml:10: /);
