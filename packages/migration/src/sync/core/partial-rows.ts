@@ -92,7 +92,11 @@ export function partialChanges(
     else if (hasAll(plan, after))
       changes.push({ before, after, needsOrder: removal.needsOrder || (!mayBeApplied && losesOwnColumns(plan, before)) });
     else if (omittedColumns === "defaults") changes.push(removal, insertion(plan, after));
-    else if (omittedColumns === "unknown") throw lacking(plan, "without binlog_annotate_row_events, a REPLACE looks like an UPDATE");
+    else if (omittedColumns === "unknown")
+      throw lacking(
+        plan,
+        "its statement is not logged (binlog_annotate_row_events is off, or it also wrote MyISAM or Aria), so a REPLACE looks like an UPDATE",
+      );
     else changes.push(...patches(plan, before, after));
   }
   if (mayBeApplied && changes.some(({ before, needsOrder }) => needsOrder && before !== null)) {
