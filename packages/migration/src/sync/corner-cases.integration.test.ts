@@ -465,6 +465,14 @@ test.each(["", "pessimistic"] as const)(
   },
 );
 
+test("under shard-mode, a table that is renamed before the task has seen it keeps its structure", async () => {
+  const logged = "RENAME TABLE b TO x, c TO b; INSERT b VALUES (1, 2); RENAME TABLE b TO y; INSERT y VALUES (3, 4); DROP TABLE y";
+  const config = await prepare(mariadb, other, { copied: "CREATE TABLE b (id INT, v INT); CREATE TABLE c LIKE b", logged });
+  const keepsTables = { schemaPattern: "d", tablePattern: "y", events: ["drop table"], sqlPatterns: [], action: "Ignore" } as const;
+  await catchUp({ ...config, shardMode: "pessimistic", filters: [keepsTables] });
+  expect(await other.sql("SELECT CONCAT(id, v) AS r FROM d.y")).toEqual([{ r: "12" }, { r: "34" }]);
+});
+
 test("statements that follow a deadlock are applied once", async () => {
   const config = await prepare(mariadb, other, {
     copied: `${parent}; ${child}; ${twoRows}`,

@@ -12,6 +12,7 @@ import {
 } from "@skein/mysql";
 import { withoutExtracted } from "../extracted/core/columns.ts";
 import { type Router, withSourceKeys } from "../filter/core/router.ts";
+import { isUnseen } from "../shard/core/ask.ts";
 import type { Member, TableRef } from "../shard/core/group.ts";
 import { signatureOf, structureOf } from "../shard/core/structure.ts";
 import { tableText } from "../target/core/shown-table.ts";
@@ -162,7 +163,7 @@ export class PastStructures {
   async #likeTarget(schema: string, table: string, signal: AbortSignal): Promise<TableDefinition | null> {
     // Other shards may have changed the target since.
     const shard = this.#options.shards?.member({ schema, table });
-    if (shard !== undefined) return { ...shard.structure, schema, name: table };
+    if (shard !== undefined && !isUnseen(shard)) return { ...shard.structure, schema, name: table };
     const route = this.#options.router.route(schema, table);
     const target = await this.#options.targets.get(route.schema, route.table, signal);
     if (target === null) return null;

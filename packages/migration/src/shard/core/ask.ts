@@ -42,7 +42,7 @@ const historyMax = 100;
 /** Of a table that is dropped, emptied or renamed before the task has seen it. */
 const noStructure: Structure = { columns: [], indexes: [], foreignKeys: [], checks: [], charset: "", collation: "" };
 
-const isUnseen = ({ structure }: Member): boolean => structure.columns.length === 0;
+export const isUnseen = ({ structure }: Member): boolean => structure.columns.length === 0;
 
 export function ask(before: Group, question: Question, rules: Rules): Answer {
   const { shard, place, request } = question;
