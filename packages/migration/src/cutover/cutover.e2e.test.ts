@@ -216,7 +216,12 @@ test("another task's cutover names a way back for the same database, a source th
   await target.sql(
     "INSERT dm_meta.u_syncer_checkpoint (id, cp_schema, cp_table, table_info, is_global) VALUES ('gone', '', '', 'null', 1)",
   );
-  expect(await dmctl("cutover u --dry-run")).toMatch(/source gone has left the task.*create no tables in store while task t-back runs/s);
+  await target.sql(
+    "CREATE TEMPORARY TABLE dm_meta.half SELECT * FROM dm_meta.u_copy_table; UPDATE dm_meta.half SET id = 'half'; INSERT dm_meta.u_copy_table SELECT * FROM dm_meta.half",
+  );
+  expect(await dmctl("cutover u --dry-run")).toMatch(
+    /source gone has left the task.*source half has left.*create no tables in store while task t-back runs/s,
+  );
   expect(await dmctl("cutover u --reverse=false", "true")).toContain("Verdict: equal");
   expect(await dmctl("cutover u --reverse", "true")).toContain("--reverse is ignored");
 });

@@ -2,19 +2,24 @@
 import type { Pairing } from "../compare/catalog.ts";
 import { backSuffix } from "../filter/core/back-tables.ts";
 import { selectionOf } from "../filter/core/table-selection.ts";
-import { isIdOfAny } from "../live/saved-scopes.ts";
 import { connect, metaName, rowsIfThere } from "../live/servers.ts";
 import { subtasksOf } from "../master/stored-configs.ts";
 import { backSourceId } from "./core/reverse-task.ts";
 import { openRecord } from "./record.ts";
 import type { RunContext } from "./run-context.ts";
 
-/** `stop-task -s` removes a source from the task, and leaves its rows and its checkpoint. */
+/** `stop-task -s` removes a source from the task, and leaves its rows and its records. Shards also record one that was never started. */
 export async function warnOfStoppedSources({ master, task: { subtasks }, say }: RunContext, signal: AbortSignal): Promise<void> {
   await using target = await connect(master.world, subtasks[0].to, signal);
-  const sql = `SELECT id FROM ${metaName(subtasks[0], "syncer_checkpoint")} WHERE is_global = 1 ORDER BY id`;
-  for (const [id = ""] of (await rowsIfThere(target, sql, signal)) ?? [])
-    if (!isIdOfAny(subtasks, id)) say(`Warning: source ${id} has left the task. It stays writable, and its tables are not compared.`);
+  const recorded = new Set<string>();
+  for (const records of ["syncer_checkpoint", "copy_table", "shard_source"]) {
+    // Tables that were added to a source have ids of their own.
+    const sql = `SELECT DISTINCT id FROM ${metaName(subtasks[0], records)} WHERE id NOT LIKE '+%' ORDER BY id`;
+    for (const [id = ""] of (await rowsIfThere(target, sql, signal)) ?? []) recorded.add(id);
+  }
+  for (const { sourceId } of subtasks) recorded.delete(sourceId);
+  for (const id of recorded)
+    say(`Warning: source ${id} has left the task, or was never started. It stays writable, and its tables are not compared.`);
 }
 
 /** Each way back takes all new tables of its databases. */
