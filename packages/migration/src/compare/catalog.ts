@@ -108,7 +108,7 @@ async function readAncestors(servers: Servers, tables: readonly TableFacts[], si
   return [...ancestors.values()];
 }
 
-async function readTable(servers: Servers, { server, schema, name }: TablePlace, signal: AbortSignal): Promise<TableFacts | null> {
+export async function readTable(servers: Servers, { server, schema, name }: TablePlace, signal: AbortSignal): Promise<TableFacts | null> {
   using lease = await servers.at(server).pool.acquire(signal);
   const { connection } = lease;
   try {

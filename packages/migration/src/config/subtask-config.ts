@@ -188,6 +188,8 @@ export interface SubtaskConfig {
   readonly until?: string | undefined;
   /** For a way back: the old side's collations that the new side has replaced, most common first. New tables get them too. */
   readonly formerCollations?: string[] | undefined;
+  /** For a way back: the new side's tables, quoted, whose rows the task had filtered. They are meant to differ from the old side's. */
+  readonly filteredTables?: string[] | undefined;
 
   /** The task's own part of the settings that its source extends; omitted if the source added nothing. */
   readonly own?: Pick<SubtaskConfig, "caseSensitive" | "filters">;

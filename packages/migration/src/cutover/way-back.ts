@@ -3,9 +3,9 @@
  * were equal, so neither sees the other's writes.
  */
 
-import { MysqlServerError, quoteTable } from "@skein/mysql";
+import { findColumn, MysqlServerError, quoteTable } from "@skein/mysql";
 import { checkRowImages } from "../check/row-image-check.ts";
-import { listTables, type Pairing } from "../compare/catalog.ts";
+import { listTables, type Pairing, readTable } from "../compare/catalog.ts";
 import { logEnd, whyLogIncomplete } from "../compare/change-log.ts";
 import { nameOf } from "../compare/core/compared-table.ts";
 import { parseSource } from "../config/source-yaml.ts";
@@ -48,6 +48,7 @@ export async function checkWayBack(
   const lacking = lackingForWayBack(account, task.subtasks[0].metaSchema, account.schemas);
   const reasons = [
     whyNameTaken(run),
+    await whyFilteredWider(run, pairings, signal),
     await whyNotReadable(run, pairings, signal),
     await whyNotWritable(run, pairings, signal),
     lacking.length === 0 ? null : `the old side's account needs ${lacking.join(" and ")}`,
@@ -193,6 +194,21 @@ function whyNameTaken(run: RunContext): string | null {
   const toml = state.sources.get(source);
   const { host, port } = toml === undefined ? to : sourceFromToml(toml).from;
   return host === to.host && port === to.port ? null : `another server is registered as source ${source}`;
+}
+
+/** A table that is not compared has no plan that would show it. */
+async function whyFilteredWider({ servers }: RunContext, pairings: readonly Pairing[], signal: AbortSignal): Promise<string | null> {
+  for (const {
+    id,
+    sources: [source],
+    target,
+  } of pairings.filter(({ isSkipped }) => isSkipped)) {
+    const old = source && (await readTable(servers, source, signal))?.definition;
+    const now = (await readTable(servers, target, signal))?.definition;
+    if (old !== undefined && now?.columns.some(({ name }) => findColumn(old.columns, name) === undefined) === true)
+      return `${id} has columns that the source lacks`;
+  }
+  return null;
 }
 
 async function whyNotReadable(

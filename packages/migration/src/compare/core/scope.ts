@@ -1,4 +1,5 @@
 /** Which of a source's tables are compared, and with what. */
+import { quoteTable } from "@skein/mysql";
 import type { SubtaskConfig } from "../../config/subtask-config.ts";
 import { whereOf } from "../../copy/core/extra-args.ts";
 import { createEventFilter, rowEvents } from "../../filter/core/event-filter.ts";
@@ -31,6 +32,7 @@ export function scopeOfTask(config: SubtaskConfig, { ignoresSurplus = false } = 
     route: (schema, table) => router.route(schema, table),
     isFiltered: (schema, table) =>
       copiesSome ||
+      config.filteredTables?.some((name) => isSame(name, quoteTable(schema, table))) === true ||
       rules.some((rule) => isSame(rule.schema, schema) && isSame(rule.table, table)) ||
       changes.some((eventType) => events.decide({ schema, table, eventType }) === "ignore"),
     isToolName: (table) => config.onlineDdl && online.classify(table).kind !== "real",

@@ -79,6 +79,7 @@ export function reverseSubtask(
     from: { ...forward.to, session: {} },
     to: { ...forward.from, session: {} },
     expressionFilters: [],
+    filteredTables: pairings.flatMap(({ id, isSkipped }) => (isSkipped ? id : [])),
     formerCollations: formerCollations(
       pairings.flatMap(({ table }) => table?.sources.map(({ definition }) => [definition, table.target.definition] as const) ?? []),
     ),

@@ -1,0 +1,32 @@
+/** Cutovers of a task with a table that is meant to differ, and so is not compared. */
+import { startMariadb } from "@skein/servers";
+import { expect, test } from "vitest";
+import { startMigration } from "./testing/migration.ts";
+
+const filter = "filters: {f: {schema-pattern: shop, table-pattern: log, events: [insert], action: Ignore}}, routes:";
+const withFilter = (task: string) => task.replace("routes:", filter).replace("route-rules:", "filter-rules: [f], route-rules:");
+
+test("an abort names them if the new side has no binlog to show their writes", async () => {
+  const settings = [{}, { "skip-log-bin": "" }];
+  await using migration = await startMigration((world) => startMariadb(world, { settings: settings.shift() ?? {} }));
+  const { dmctl, updateTask } = migration;
+  expect(await updateTask(withFilter)).toMatchObject({ result: true });
+  expect(await dmctl("cutover t --allow-skipped --reverse=false", "false")).toContain("the hook failed");
+  expect(await dmctl("cutover t --abort")).toMatch(/Warning: .* has written `store`.`log` there.*Verdict: aborted/s);
+});
+
+test("the way back needs their columns on the old side, and leaves the rows there that the filter left out", async () => {
+  await using migration = await startMigration();
+  const { source, target, dmctl, updateTask } = migration;
+  expect(await updateTask(withFilter)).toMatchObject({ result: true });
+  await source.sql("INSERT shop.log VALUES (2, 'only here')");
+  await target.sql("ALTER TABLE store.log ADD extra INT");
+  expect(await dmctl("cutover t --allow-skipped --dry-run")).toMatch(/code=43106.*`log` has columns that the source lacks/);
+  await target.sql("ALTER TABLE store.log DROP extra");
+  expect(await dmctl("cutover t --allow-skipped", "true")).toContain("Verdict: equal");
+
+  await target.sql("INSERT store.log VALUES (3, 'new')");
+  expect(await dmctl("validation repair t-back --all-rows")).not.toContain("--apply");
+  expect(await dmctl("cutover t --back --allow-skipped", "true")).toContain("Verdict: equal");
+  expect(await source.sql("SELECT note FROM shop.log WHERE n > 1 ORDER BY n")).toEqual([{ note: "only here" }, { note: "new" }]);
+});
