@@ -8,7 +8,7 @@ import { routedTables, selectionOf, type TableSelection } from "../filter/core/t
 import { loadScopes } from "../live/saved-scopes.ts";
 import { rowsIfThere } from "../live/servers.ts";
 import type { NameFolding } from "../sync/server-defaults.ts";
-import { metaTableSuffixes } from "../target/core/meta-tables.ts";
+import { isMetaTable } from "../target/core/meta-tables.ts";
 import { readRoutedSchemas } from "./schema-defaults.ts";
 import type { Source } from "./source-facts.ts";
 
@@ -30,8 +30,7 @@ export async function strayTableRisks(
   const sql = "SELECT TABLE_SCHEMA, TABLE_NAME FROM information_schema.TABLES WHERE TABLE_TYPE IN ('BASE TABLE', 'SYSTEM VERSIONED')";
   const all = ((await rowsIfThere(target, sql, signal)) ?? []).map(([schema = "", table = ""]) => ({ schema, table }));
   const metaSchemas = new Set(sources.map(({ subtask }) => fold(subtask.metaSchema)));
-  const isMeta = ({ schema, table }: (typeof all)[number]) =>
-    metaSchemas.has(fold(schema)) && metaTableSuffixes.some((suffix) => table.endsWith(`_${suffix}`));
+  const isMeta = ({ schema, table }: (typeof all)[number]) => metaSchemas.has(fold(schema)) && isMetaTable(table);
   const unwritten = all.filter((place) => !written.has(keyOf(place)) && !isMeta(place));
   const bySchema = Map.groupBy(unwritten, ({ schema }) => fold(schema));
   const stray = new Set<string>();

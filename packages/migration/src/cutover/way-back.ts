@@ -20,7 +20,7 @@ import { sourcesOfTask, workerOf } from "../master/core/scheduler.ts";
 import { probeSource } from "../master/source-setup.ts";
 import { sourcesOf, subtasksOf } from "../master/stored-configs.ts";
 import { type NameFolding, nameFolding, readServerDefaults } from "../sync/server-defaults.ts";
-import { createMetaSchema, textOf } from "../target/core/meta-tables.ts";
+import { createMetaSchema, isMetaTable, textOf } from "../target/core/meta-tables.ts";
 import { isDenied } from "../target/target-errors.ts";
 import { lackingForSchemaChanges, lackingForWayBack } from "./core/privileges.ts";
 import { backSourceId, leftOutOnReturn, reverseSubtask, whyIrreversible } from "./core/reverse-task.ts";
@@ -75,7 +75,8 @@ async function warnOfNewSchemas(run: RunContext, signal: AbortSignal): Promise<v
   const forward = storedForward(run);
   const [wanted, covered] = [selectionOf(forward).filter, selectionOf(run.task.subtasks[0]).filter];
   const missed = (await listTables(run.servers.at(0), signal)).filter(
-    ({ schema, name }) => schema !== forward.metaSchema && wanted.tableAllowed(schema, name) && !covered.schemaAllowed(schema),
+    ({ schema, name }) =>
+      !(schema === forward.metaSchema && isMetaTable(name)) && wanted.tableAllowed(schema, name) && !covered.schemaAllowed(schema),
   );
   const schemas = [...new Set(missed.map(({ schema }) => schema))].join(", ");
   if (schemas !== "") run.say(`Warning: these databases are not replicated back or compared, so move them yourself: ${schemas}.`);

@@ -6,6 +6,7 @@ import { createEventFilter, rowEvents } from "../../filter/core/event-filter.ts"
 import { createOnlineTables } from "../../filter/core/online-ddl.ts";
 import type { Route } from "../../filter/core/router.ts";
 import { selectionOf } from "../../filter/core/table-selection.ts";
+import { isMetaTable } from "../../target/core/meta-tables.ts";
 
 export interface Scope {
   includes(schema: string, table: string): boolean;
@@ -28,7 +29,7 @@ export function scopeOfTask(config: SubtaskConfig, { ignoresSurplus = false } = 
   );
   const changes = rowEvents.filter((type) => !ignoresSurplus || type !== "delete");
   return {
-    includes: (schema, table) => schema !== config.metaSchema && tables.tableAllowed(schema, table),
+    includes: (schema, table) => !(schema === config.metaSchema && isMetaTable(table)) && tables.tableAllowed(schema, table),
     route: (schema, table) => router.route(schema, table),
     isFiltered: (schema, table) =>
       copiesSome ||

@@ -35,6 +35,9 @@ export const metaTableSuffixes = [
   "shard_source",
 ] as const;
 
+/** For a table of the meta schema, which may hold migrated tables too, and those of other tasks. */
+export const isMetaTable = (table: string): boolean => metaTableSuffixes.some((suffix) => table.endsWith(`_${suffix}`));
+
 /** UTF-8 bytes of a text, a character each. */
 export function bytesOf(text: string): string {
   return /^[\0-\x7f]*$/.test(text) ? text : Buffer.from(text, "utf8").toString("latin1");
