@@ -2,11 +2,14 @@
 
 import { listTables, type Pairing, type TablePlace } from "../compare/catalog.ts";
 import { nameOf } from "../compare/core/compared-table.ts";
-import type { Server, Servers } from "../compare/servers.ts";
+import type { Server } from "../compare/servers.ts";
+import { selectionOf } from "../filter/core/table-selection.ts";
+import type { PlaceName } from "../sync/core/written-statement.ts";
 import { textOf } from "../target/core/meta-tables.ts";
 import { keysFromOutside, readForeignKeys } from "../target/foreign-keys.ts";
 import { hiddenKinds } from "./core/privileges.ts";
 import type { OldAccount } from "./old-accounts.ts";
+import type { RunContext } from "./run-context.ts";
 
 const kinds = [
   ["views", "SELECT TABLE_SCHEMA, TABLE_NAME FROM information_schema.TABLES WHERE TABLE_TYPE = 'VIEW'"],
@@ -19,18 +22,25 @@ const shownMax = 10;
 const shown = (names: readonly string[]) => names.slice(0, shownMax).join(", ") + (names.length > shownMax ? ", …" : "");
 
 export async function describeLeftBehind(
-  servers: Servers,
+  { servers, task }: RunContext,
   pairings: readonly Pairing[],
   accounts: readonly OldAccount[],
   signal: AbortSignal,
 ): Promise<string[]> {
   const tables = pairings.flatMap(({ sources, target }) => [...sources, target]);
+  // The new side may list its names in lower case.
+  const fold = (place: PlaceName) => nameOf(place).toLowerCase();
   const lines: string[] = [];
   for (const [kind, sql] of kinds) {
-    const own = new Set((await Promise.all(servers.sources.map((source) => namesNextTo(tables, source, sql, signal)))).flat());
-    const there = own.size === 0 ? [] : await namesNextTo(tables, servers.target, sql, signal);
-    const missing = [...own].filter((name) => !there.includes(name)).toSorted();
-    if (missing.length > 0) lines.push(`Warning: the new side lacks these ${kind}: ${shown(missing)}.`);
+    const there = new Set((await listNames(servers.target, sql, signal)).map(fold));
+    const missing = new Set<string>();
+    for (const [at, subtask] of task.subtasks.entries()) {
+      const { filter, router } = selectionOf(subtask);
+      for (const { schema, name } of await listNames(servers.at(at), sql, signal))
+        if (filter.schemaAllowed(schema) && !router.schemasOf(schema).some((to) => there.has(fold({ schema: to, name }))))
+          missing.add(nameOf({ schema, name }));
+    }
+    if (missing.size > 0) lines.push(`Warning: the new side lacks these ${kind}: ${shown([...missing].toSorted())}.`);
   }
   const others = (await Promise.all(servers.sources.map((source) => tablesNextTo(tables, source, signal)))).flat();
   if (others.length > 0) lines.push(`Warning: the task neither replicates nor compares these tables: ${shown(others)}.`);
@@ -44,8 +54,8 @@ export async function describeLeftBehind(
 /** A list for a message; empty if there are none. */
 export async function enabledEvents(server: Server, pairings: readonly Pairing[], signal: AbortSignal): Promise<string> {
   const sql = "SELECT EVENT_SCHEMA, EVENT_NAME FROM information_schema.EVENTS WHERE STATUS = 'ENABLED'";
-  const tables = pairings.flatMap(({ sources }) => sources);
-  return shown((await namesNextTo(tables, server, sql, signal)).toSorted());
+  const schemas = new Set(pairings.flatMap(({ sources }) => sources.map(({ schema }) => schema)));
+  return shown((await listNames(server, sql, signal)).flatMap(({ schema, name }) => (schemas.has(schema) ? name : [])).toSorted());
 }
 
 /** The same for tables that are not migrated, but have a foreign key to one that is. */
@@ -56,10 +66,9 @@ export async function outsideChildren({ pool }: Server, pairings: readonly Pairi
   return shown([...new Set(children)].toSorted());
 }
 
-async function namesNextTo(tables: readonly TablePlace[], { index, pool }: Server, sql: string, signal: AbortSignal): Promise<string[]> {
-  const schemas = new Set(tables.filter(({ server }) => server === index).map(({ schema }) => schema));
+async function listNames({ pool }: Server, sql: string, signal: AbortSignal): Promise<PlaceName[]> {
   const { rows } = await pool.query(sql, signal);
-  return rows.filter(([schema]) => schemas.has(textOf(schema ?? ""))).map(([, name]) => textOf(name ?? ""));
+  return rows.map(([schema, name]) => ({ schema: textOf(schema ?? ""), name: textOf(name ?? "") }));
 }
 
 async function tablesNextTo(tables: readonly TablePlace[], source: Server, signal: AbortSignal): Promise<string[]> {

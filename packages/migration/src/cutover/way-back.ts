@@ -8,6 +8,7 @@ import { checkRowImages } from "../check/row-image-check.ts";
 import { listTables, type Pairing, readTable } from "../compare/catalog.ts";
 import { logEnd, whyLogIncomplete } from "../compare/change-log.ts";
 import { nameOf } from "../compare/core/compared-table.ts";
+import type { Server } from "../compare/servers.ts";
 import { parseSource } from "../config/source-yaml.ts";
 import { sourceFromToml, sourceToToml, subtaskFromToml, subtaskToToml } from "../config/stored.ts";
 import type { SubtaskConfig } from "../config/subtask-config.ts";
@@ -89,12 +90,18 @@ export async function addBackSource(run: RunContext, signal: AbortSignal): Promi
   if (!leader.state.sources.has(source)) {
     const { to, checker, enableGtid } = storedForward(run);
     const plain = parseSource(JSON.stringify({ "source-id": source, from: { host: to.host, port: to.port, user: to.user } }));
-    const hasGtids = enableGtid && (await logEnd(servers.target, signal, true)).gtids !== "";
+    const hasGtids = enableGtid && (await logsGtids(servers.target, signal));
     const wanted = { ...plain, from: { ...to, session: {} }, checker, enableGtid: hasGtids };
     const config = await probeSource(master.world, wanted, (text) => master.cipher.decrypt(text), signal);
     await leader.apply({ kind: "addSource", source, toml: sourceToToml(config), worker: "" });
   }
   if (workerOf(leader.state, source) === null) throw dmErrors.noWayBack([`no dm-worker is free for source ${source}`]);
+}
+
+/** MySQL still shows those of an earlier time when it runs without. */
+async function logsGtids(server: Server, signal: AbortSignal): Promise<boolean> {
+  const { rows } = await server.pool.query("SHOW GLOBAL VARIABLES LIKE 'gtid_mode'", signal);
+  return (rows[0]?.[1] ?? "ON") === "ON" && (await logEnd(server, signal, true)).gtids !== "";
 }
 
 /** Frees its worker, unless a task uses it. */

@@ -1,0 +1,30 @@
+import { startMysql } from "@skein/servers";
+import { afterAll, beforeAll, expect, test } from "vitest";
+import { type Migration, startMigration } from "./testing/migration.ts";
+
+let migration: Migration;
+beforeAll(async () => {
+  migration = await startMigration(startMysql, true);
+}, 120_000);
+afterAll(() => migration[Symbol.asyncDispose]());
+
+test("a view is looked for in its own database, also if that has no tables", async () => {
+  const { source, target, dmctl, shows, startTask } = migration;
+  const blog = "CREATE DATABASE blog; CREATE VIEW blog.top AS SELECT 1";
+  await target.sql(blog);
+  await source.sql(`${blog}; CREATE TABLE blog.post (id INT PRIMARY KEY); CREATE DATABASE report; CREATE VIEW report.top AS SELECT 1`);
+  expect(await startTask((text) => text.replace("name: t,", "name: b,").replace("[shop]", "[blog, report]"))).toMatchObject({
+    result: true,
+  });
+  await shows("query-status b", '"synced": true');
+  expect(await dmctl("cutover b --dry-run --reverse=false")).toContain("the new side lacks these views: `report`.`top`.");
+  await dmctl("stop-task b");
+});
+
+test("the way back reads by position from a new side that has turned its GTIDs off", async () => {
+  const { target, dmctl, untilEqual } = migration;
+  await target.sql(["ON_PERMISSIVE", "OFF_PERMISSIVE", "OFF"].map((mode) => `SET GLOBAL gtid_mode = ${mode}`).join(";"));
+  expect(await dmctl("cutover t", "true")).toContain("Task t-back now replicates to the old side");
+  await target.sql("INSERT store.log VALUES (2, 'new')");
+  await untilEqual();
+});
