@@ -30,7 +30,7 @@ import {
 import { autoIncrementProblems, shardProblems } from "./core/structure.ts";
 import { untestedVersion } from "./core/tested-versions.ts";
 import { dumperProblems, unevenSelection } from "./dumper-settings.ts";
-import { ownSourceFaults } from "./own-source.ts";
+import { loopFaults, ownSourceFaults } from "./own-source.ts";
 import { ownSqlProblems } from "./own-sql.ts";
 import { replicatedChangeProblems } from "./replicated-changes.ts";
 import { checkRowImages, readTablePairs } from "./row-image-check.ts";
@@ -452,7 +452,10 @@ function structureItems(
           first.subtask.mode === "dump" ? [] : sources.flatMap((source) => overlapRisks(source, others.filter(doesSync), fold));
         if (replicates) ofTask.push(...(await mergeRisks(world, sources, others, target, fold, signal)));
         for (const source of sources) {
-          problems.unshift(...(await ownSourceFaults(world, source, target, signal)).flatMap(({ message }) => fail(message)));
+          const loopsWith = (tasks: readonly SubtaskConfig[]) => loopFaults(world, source, target, tasks.filter(doesSync), signal);
+          const faults = [...(await ownSourceFaults(world, source, target, signal)), ...(await loopsWith(started))];
+          problems.unshift(...faults.flatMap(({ message }) => fail(message)));
+          ofTask.unshift(...(await loopsWith(stopped)));
           problems.unshift(...(await ownSqlProblems(source, target, signal)));
           if (source.subtask.mode === "all") problems.unshift(...unevenSelection(source));
           if (isCopying) problems.unshift(...(await dumperProblems(source, target, signal)));

@@ -23,3 +23,25 @@ test("the prechecks refuse a task that would read what it writes", async () => {
   expect(await isRefused(["shop"], { routes })).toBe(false);
   expect(await isRefused(["shop"], { to: testSubtask(server, twin).to })).toBe(false);
 });
+
+test("the prechecks refuse a task whose changes another task would bring back", async () => {
+  await using one = await startMariadb(world);
+  await using other = await startMariadb(world);
+  await one.sql("CREATE DATABASE shop; CREATE TABLE shop.t (id INT PRIMARY KEY)");
+  const own = testSubtask(one, other, { mode: "all" });
+  const back = testSubtask(other, one, { name: "fallback", sourceId: "new" });
+  const verdict = async (stage: "started" | "stopped", change: Partial<SubtaskConfig> = {}) => {
+    const { passed, text } = await checkTask(world, [own], { [stage]: [{ ...back, ...change }] });
+    return { passed, isNamed: text.includes("26158") };
+  };
+  expect(await verdict("started")).toEqual({ passed: false, isNamed: true });
+  expect(await verdict("started", { to: { ...back.to, host: "localhost" } })).toEqual({ passed: false, isNamed: true });
+  expect(await verdict("stopped")).toEqual({ passed: true, isNamed: true });
+  const harmless: Partial<SubtaskConfig>[] = [
+    { blockAllowList: { ...back.blockAllowList, doDbs: ["blog"] } },
+    { to: { ...back.from, host: "localhost" } },
+    { mode: "full" },
+    { name: `${own.name}-back` },
+  ];
+  for (const change of harmless) expect(await verdict("started", change)).toEqual({ passed: true, isNamed: false });
+});

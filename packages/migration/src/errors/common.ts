@@ -122,7 +122,7 @@ export const commonErrors = {
   historyNotMigrated: check(
     26109,
     (table: string) =>
-      `only the current rows of ${table} are migrated: its history, the start of its rows' periods and its AUTO partitions can differ in the target`,
+      `only the current rows of ${table} are migrated: its history, the start of its rows' periods and its AUTO partitions can differ in the target; outside MariaDB it has no history, and no ROW START or ROW END column`,
     "If you need the history, please copy it yourself, for example with `mariadb-dump --dump-history`.",
   ),
   unpaddedCascade: check(
@@ -321,6 +321,12 @@ export const commonErrors = {
     26157,
     (source: string, table: string) => `the target is source ${source} itself, and the task would read ${table} as well as write it`,
     "Please correct `target-database`. To migrate within one server, add routes to tables that the block-allow list leaves out.",
+  ),
+  replicatedBack: check(
+    26158,
+    (task: string, table: string, source: string) =>
+      `task ${task} replicates ${table} from the target back to source ${source}, so with both running, changes circle and overwrite or multiply the source's rows`,
+    "Please remove that task with `stop-task`, or leave these tables out of one. For a fallback, use `cutover --reverse`, which starts it at the switch.",
   ),
   schemaDefaults: check(
     26121,
