@@ -21,6 +21,15 @@ test("a view is looked for in its own database, also if that has no tables", asy
   await dmctl("stop-task b");
 });
 
+test("a way back is warned of another task that still replicates its database", async () => {
+  const { dmctl, startTask } = migration;
+  const others = "[shop], ignore-tables: [{db-name: shop, tbl-name: '~^(item|tag|log)'}]";
+  expect(await startTask((text) => text.replace("name: t,", "name: rest,").replace("[shop]", others))).toMatchObject({ result: true });
+  expect(await dmctl("cutover t --dry-run")).toContain("create no tables in shop while task rest runs too");
+  await dmctl("stop-task rest");
+  expect(await dmctl("cutover t --dry-run")).not.toContain("create no tables");
+});
+
 test("the way back reads by position from a new side that has turned its GTIDs off", async () => {
   const { target, dmctl, untilEqual } = migration;
   await target.sql(["ON_PERMISSIVE", "OFF_PERMISSIVE", "OFF"].map((mode) => `SET GLOBAL gtid_mode = ${mode}`).join(";"));

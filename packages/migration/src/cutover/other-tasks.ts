@@ -38,6 +38,21 @@ export function warnOfOtherWaysBack({ leader, master, request, task, say }: RunC
     }
 }
 
+/** A task that still runs from the old side brings the way back's new tables to the new side again, and so on without end. */
+export function warnOfOtherWaysThere({ leader, master, task, say }: RunContext, pairings: readonly Pairing[]): void {
+  const [{ sourceId, name: own, to }] = task.subtasks;
+  const schemas = [...new Set(pairings.flatMap(({ sources }) => sources.map(({ schema }) => schema)))];
+  for (const [name, stage] of leader.state.stages.get(sourceId) ?? []) {
+    if (name === own || stage === "Stopped") continue;
+    const [other] = subtasksOf(leader.state, name, [sourceId], (text) => master.cipher.decrypt(text));
+    if (other?.to.host !== to.host || other.to.port !== to.port) continue;
+    const { filter } = selectionOf(other);
+    const shared = schemas.filter((schema) => filter.schemaAllowed(schema));
+    if (shared.length > 0)
+      say(`Warning: create no tables in ${shared.join(", ")} while task ${name} runs too. Their rows would circle through the way back.`);
+  }
+}
+
 /** `read_only` belongs to the whole server, so a cutover that found it set relies on it too. */
 export async function warnOfOtherCutovers({ leader, master, request, say }: RunContext, source: string, sinceMs: number): Promise<void> {
   for (const name of leader.state.subtasks.get(source)?.keys() ?? []) {

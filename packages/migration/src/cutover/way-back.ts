@@ -27,7 +27,7 @@ import { lackingForSchemaChanges, lackingForWayBack } from "./core/privileges.ts
 import { backSourceId, leftOutOnReturn, reverseSubtask, whyIrreversible } from "./core/reverse-task.ts";
 import { enabledEvents, outsideChildren } from "./left-behind.ts";
 import type { OldAccount } from "./old-accounts.ts";
-import { warnOfOtherWaysBack } from "./other-tasks.ts";
+import { warnOfOtherWaysBack, warnOfOtherWaysThere } from "./other-tasks.ts";
 import type { RunContext } from "./run-context.ts";
 
 /** Whether one is wanted. Throws 43106 if it is wanted but would not work. Changes nothing. */
@@ -67,6 +67,7 @@ export async function checkWayBack(
   const leftOut = request.back ? leftOutOnReturn(storedForward(run), pairings).join(", ") : "";
   if (leftOut !== "") say(`Warning: these tables are outside the block-allow list, so their later changes are not replicated: ${leftOut}.`);
   warnOfOtherWaysBack(run, pairings);
+  warnOfOtherWaysThere(run, pairings);
   say(`After the switch, task ${oppositeName(run)} will replicate to the old side.`);
   return true;
 }
