@@ -48,6 +48,7 @@ import {
   skippedLogRisks,
   tasksOfTarget,
 } from "./target-contents.ts";
+import { twinSourceRisks } from "./twin-sources.ts";
 
 export interface CheckOutcome {
   readonly passed: boolean;
@@ -450,6 +451,7 @@ function structureItems(
         problems.unshift(...sharedCheckpoints(first.subtask, others, fold));
         const ofTask =
           first.subtask.mode === "dump" ? [] : sources.flatMap((source) => overlapRisks(source, others.filter(doesSync), fold));
+        ofTask.unshift(...(await twinSourceRisks(world, sources, signal)));
         if (replicates) ofTask.push(...(await mergeRisks(world, sources, others, target, fold, signal)));
         for (const source of sources) {
           const loopsWith = (tasks: readonly SubtaskConfig[]) => loopFaults(world, source, target, tasks.filter(doesSync), signal);

@@ -54,7 +54,7 @@ async function leadsTo(world: World, address: DbConfig, own: DbConfig, server: C
 }
 
 /** Addresses have aliases and server ids repeat, but only one server sees its own named locks. False if it has none. */
-async function isOneServer(world: World, one: Connection, other: Connection, signal: AbortSignal): Promise<boolean> {
+export async function isOneServer(world: World, one: Connection, other: Connection, signal: AbortSignal): Promise<boolean> {
   const name = `'skein ${Buffer.from(world.random.bytes(16)).toString("hex")}'`;
   try {
     await one.query(`SELECT GET_LOCK(${name}, 0)`, signal);

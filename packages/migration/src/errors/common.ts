@@ -328,6 +328,11 @@ export const commonErrors = {
       `task ${task} replicates ${table} from the target back to source ${source}, so with both running, changes circle and overwrite or multiply the source's rows`,
     "Please remove that task with `stop-task`, or leave these tables out of one. For a fallback, use `cutover --reverse`, which starts it at the switch.",
   ),
+  twinSources: check(
+    26159,
+    (one: string, other: string, table: string) => `sources ${one} and ${other} are one server, so the rows of ${table} arrive twice`,
+    "Please correct `from` in the file of one source, or give the two different tables.",
+  ),
   schemaDefaults: check(
     26121,
     (schema: string, own: string, other: string, alter: string) =>
