@@ -29,7 +29,7 @@ test("the prechecks refuse a task whose changes another task would bring back", 
   await using other = await startMariadb(world);
   await one.sql("CREATE DATABASE shop; CREATE TABLE shop.t (id INT PRIMARY KEY)");
   const own = testSubtask(one, other, { mode: "all" });
-  const back = testSubtask(other, one, { name: "fallback", sourceId: "new" });
+  const back = testSubtask(other, one, { name: `${own.name}-back`, sourceId: "new" });
   const verdict = async (stage: "started" | "stopped", change: Partial<SubtaskConfig> = {}) => {
     const { passed, text } = await checkTask(world, [own], { [stage]: [{ ...back, ...change }] });
     return { passed, isNamed: text.includes("26158") };
@@ -41,7 +41,7 @@ test("the prechecks refuse a task whose changes another task would bring back", 
     { blockAllowList: { ...back.blockAllowList, doDbs: ["blog"] } },
     { to: { ...back.from, host: "localhost" } },
     { mode: "full" },
-    { name: `${own.name}-back` },
+    { name: `${own.name}-back`, sourceId: `${own.name}-target` },
   ];
   for (const change of harmless) expect(await verdict("started", change)).toEqual({ passed: true, isNamed: false });
 });

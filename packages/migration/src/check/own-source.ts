@@ -2,6 +2,7 @@
 import { type CodedError, timeLimit, type World } from "@skein/base";
 import { type Connection, MysqlServerError, quoteTable } from "@skein/mysql";
 import type { DbConfig, SubtaskConfig } from "../config/subtask-config.ts";
+import { backSourceId } from "../cutover/core/reverse-task.ts";
 import { dmErrors } from "../errors.ts";
 import { backSuffix } from "../filter/core/back-tables.ts";
 import { routedTables, selectionOf } from "../filter/core/table-selection.ts";
@@ -36,7 +37,7 @@ export async function loopFaults(
   const faults: CodedError[] = [];
   for (const other of replicating) {
     // A cutover lets only one of a task and its way back run.
-    if ([other.name, other.name + backSuffix].includes(subtask.name) || other.name === subtask.name + backSuffix) continue;
+    if (other.name === subtask.name || isWayBackOf(other, subtask) || isWayBackOf(subtask, other)) continue;
     const back = routedTables({ subtask: other, tables: written }).find(({ route }) => filter.tableAllowed(route.schema, route.table));
     if (back === undefined || !(await leadsTo(world, other.from, subtask.to, target, signal))) continue;
     if (await leadsTo(world, other.to, subtask.from, source.connection, signal))
@@ -44,6 +45,10 @@ export async function loopFaults(
   }
   return faults;
 }
+
+/** A fallback that was made by hand may have the name too. */
+const isWayBackOf = (back: SubtaskConfig, { name }: SubtaskConfig): boolean =>
+  back.name === name + backSuffix && back.sourceId === backSourceId(name);
 
 /** Whether `address` is that of `server`, which has `own`. Another task's trouble must not hold up this one. */
 async function leadsTo(world: World, address: DbConfig, own: DbConfig, server: Connection, signal: AbortSignal): Promise<boolean> {

@@ -207,12 +207,8 @@ function whyNameTaken(run: RunContext): string | null {
 
 /** A table that is not compared has no plan that would show it. */
 async function whyFilteredWider({ servers }: RunContext, pairings: readonly Pairing[], signal: AbortSignal): Promise<string | null> {
-  for (const {
-    id,
-    sources: [source],
-    target,
-  } of pairings.filter(({ isSkipped }) => isSkipped)) {
-    const old = source && (await readTable(servers, source, signal))?.definition;
+  for (const { id, sources, target } of pairings.filter(({ isSkipped }) => isSkipped)) {
+    const old = sources[0] && (await readTable(servers, sources[0], signal))?.definition;
     const now = (await readTable(servers, target, signal))?.definition;
     if (old !== undefined && now?.columns.some(({ name }) => findColumn(old.columns, name) === undefined) === true)
       return `${id} has columns that the source lacks`;
