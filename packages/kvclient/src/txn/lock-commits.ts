@@ -2,7 +2,7 @@
  * Turns the locks of committed transactions into versions. Nobody waits for this, so small transactions that commit in one turn share a
  * request per region. Locks that are left over are resolved by the next transaction that meets them.
  */
-import type { World } from "@skein/base";
+import { turnOf, type World } from "@skein/base";
 import { Patience } from "../patience.ts";
 import { sendByRegion } from "../regions/by-region.ts";
 import type { RegionRequests } from "../regions/region-requests.ts";
@@ -44,7 +44,7 @@ export class LockCommits {
   }
 
   async #commitGathered(): Promise<void> {
-    await new Promise<void>((resolve) => this.#world.clock.afterTurn(resolve));
+    await turnOf(this.#world.clock);
     const locks = this.#gathered;
     this.#gathered = [];
     // All regions at once, so that one without a leader does not delay the transactions of the others.

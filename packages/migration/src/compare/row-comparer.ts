@@ -1,9 +1,8 @@
 /** Compares what the servers hold now. Rows are read and compared here, so no server function can hide a difference. */
 
-import { TaskGroup } from "@skein/base";
+import { TaskGroup, turnOf } from "@skein/base";
 import { type ByteString, MysqlServerError, parseTextRow } from "@skein/mysql";
 import { streamWhole } from "../copy/whole-values.ts";
-import { turnOf } from "../sync/turn.ts";
 import { isStructureChange } from "./catalog.ts";
 import { bySourceKey, type ComparedTable, type Side } from "./core/compared-table.ts";
 import { allOf, type Condition, hasKey, inRange, nextBoundsSql, someKeysSql } from "./core/conditions.ts";

@@ -7,7 +7,7 @@
  * as done is written after all its lanes are committed, or, for a batch of one lane, in its transaction. Changes that may be applied only
  * once record their position in the same transaction.
  */
-import type { World } from "@skein/base";
+import { turnOf, type World } from "@skein/base";
 import { type Connection, type Position, quoteTable, type Row } from "@skein/mysql";
 import { dmErrors } from "../errors.ts";
 import type { SourceShards } from "../shard/source-shards.ts";
@@ -26,7 +26,6 @@ import { keyOf } from "./core/table-key.ts";
 import type { TablePlace } from "./core/table-places.ts";
 import type { TablePlan } from "./core/table-plan.ts";
 import { runLane } from "./run-lane.ts";
-import { turnOf } from "./turn.ts";
 
 export interface ApplierOptions {
   readonly world: World;

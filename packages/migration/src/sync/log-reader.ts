@@ -6,7 +6,7 @@
  *             └ too large to hold: its outcome is looked up in the log, and the rest passes or is left out
  */
 
-import type { Logger, World } from "@skein/base";
+import { type Logger, turnOf, type World } from "@skein/base";
 import {
   type BinlogEvent,
   compareBinlogFiles,
@@ -41,7 +41,6 @@ import type { Progress } from "./progress.ts";
 import type { RowDoubts } from "./row-doubts.ts";
 import type { Statements } from "./statements.ts";
 import type { TableState, Tables } from "./tables.ts";
-import { turnOf } from "./turn.ts";
 
 export interface LogReaderOptions {
   readonly log: Logger;

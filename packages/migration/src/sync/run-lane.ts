@@ -1,6 +1,6 @@
 /** A lane and its checkpoint as one transaction of the target. */
 
-import type { World } from "@skein/base";
+import { turnOf, type World } from "@skein/base";
 import { type ByteString, type Connection, MysqlServerError, type ResultSet } from "@skein/mysql";
 import type { Target, TransactionOptions } from "../target/target.ts";
 import { Overtaken, StatementFailure } from "../target/target-errors.ts";
@@ -9,7 +9,6 @@ import type { Lane } from "./core/plan-batch.ts";
 import { FoundRows } from "./core/sought-rows.ts";
 import type { TablePlan } from "./core/table-plan.ts";
 import { type RowSession, removeRows } from "./remove-rows.ts";
-import { afterTimers } from "./turn.ts";
 
 export interface LaneOutcome {
   readonly misses: readonly TablePlan[][];
@@ -112,4 +111,10 @@ function failIn(statements: readonly ByteString[]): (error: unknown) => never {
   return (error) => {
     throw error instanceof MysqlServerError ? new StatementFailure(statements[error.statementIndex ?? 0] ?? "", error) : error;
   };
+}
+
+/** From a socket's callback, one `turnOf` returns before any timer has run. */
+async function afterTimers(clock: Pick<World["clock"], "afterTurn">): Promise<void> {
+  await turnOf(clock);
+  await turnOf(clock);
 }

@@ -3,7 +3,7 @@
  * heartbeats, so changes are gathered and written together, without a sync of their own.
  */
 import { DatabaseSync, type StatementSync } from "node:sqlite";
-import type { Logger, Timer, World } from "@skein/base";
+import { type Logger, type Timer, turnOf, type World } from "@skein/base";
 import { RegionReader } from "../cluster/region-reader.ts";
 import type { RegionRecord } from "../cluster/region-record.ts";
 import type { RegionId, RegionMeta } from "../core/model.ts";
@@ -86,7 +86,7 @@ class SqliteRegions implements RegionStorage {
           at = end;
         }
         last = found.last;
-        await new Promise<void>((resolve) => this.#world.clock.afterTurn(resolve));
+        await turnOf(this.#world.clock);
         signal.throwIfAborted();
       }
     } catch (error) {

@@ -1,3 +1,4 @@
+import { turnOf } from "@skein/base";
 import type { Row } from "@skein/expression";
 import type { SessionContext } from "../context/context.ts";
 import { executeErrors } from "./errors.ts";
@@ -25,7 +26,7 @@ export class Workspace {
     this.#turnEndsMs ??= nowMs + turnMsMax;
     if (nowMs < this.#turnEndsMs) return undefined;
     this.#turnEndsMs = undefined;
-    return new Promise((resolve) => world.clock.afterTurn(resolve));
+    return turnOf(world.clock);
   }
 }
 

@@ -1,5 +1,5 @@
 /** Writes are buffered until the commit. Timestamps are fetched only when a read or a lock needs one. */
-import { assert, type World } from "@skein/base";
+import { assert, turnOf, type World } from "@skein/base";
 import { type Coordinator, failedKeyOf, type KvClient, kvErrors, type Mutation } from "@skein/kvclient";
 import type { ByteString } from "@skein/mysql";
 import { engineErrors } from "../errors.ts";
@@ -263,7 +263,7 @@ export class RegionTransaction implements Transaction {
       const { key, value } = write;
       const op = operationOf(write, this.#isOptimistic);
       mutations.push({ op, key: bytesOf(key), value: value === null ? noBytes : bytesOf(value), isLocked: held.has(key) });
-      if (mutations.length % keysPerTurn === 0) await new Promise<void>((resolve) => this.#tools.world.clock.afterTurn(resolve));
+      if (mutations.length % keysPerTurn === 0) await turnOf(this.#tools.world.clock);
     }
     for (const key of this.#isOptimistic ? this.#lockedAtCommit : held.keys()) {
       const isWritten = this.#writes.get(key)?.isKept === false;
