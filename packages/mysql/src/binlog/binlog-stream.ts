@@ -5,7 +5,7 @@
  * delivered, so the reader sees every event once and in order.
  */
 
-import { Backoff, ByteWriter, Channel, type World } from "@skein/base";
+import { Backoff, ByteWriter, Channel, turnOf, type World } from "@skein/base";
 import type { MysqlEndpoint } from "../client/authenticate.ts";
 import { openSocketConnection, type SocketConnection } from "../client/connection.ts";
 import { MysqlConnectionError, MysqlServerError } from "../client/errors.ts";
@@ -53,6 +53,8 @@ export interface BinlogStreamOptions {
 const aheadBytesMax = 1024 * 1024;
 /** A read of this size is worth its cost, and more is probably waiting. */
 const gatheredBytesMin = 32 * 1024;
+/** Events that are already waiting would otherwise be decoded in one turn of the event loop, which delays heartbeats. */
+const turnBytesMax = 48 * 1024;
 const comRegisterSlave = 0x15;
 const comBinlogDump = 0x12;
 const comBinlogDumpGtid = 0x1e;
@@ -271,9 +273,14 @@ export async function* openRawStream(
       connection.socket.send(framePacket(registerPacket(options.serverId, endpoint.port), 0), answer.registration);
     connection.socket.send(framePacket(dumpPacket(connection, from, options, byGtid), 0), answer);
     watch = watchSilence(world, connection, answer, heartbeatMs);
+    let turnBytes = 0;
     for await (const batch of channel) {
       answer.resumeWhenDrained();
       yield { packets: batch.events(), decoder, isFar };
+      turnBytes += batch.sizeBytes;
+      if (turnBytes < turnBytesMax) continue;
+      turnBytes = 0;
+      await turnOf(world.clock);
     }
   } finally {
     watch?.cancel();
