@@ -61,3 +61,25 @@ test("a change that the target missed is found, whatever the key and the log's f
     expect(live.open.map(({ pairing }) => pairing.id)).toEqual([]);
   }
 });
+
+test("the rows of a large transaction are listed over several turns of the event loop", async () => {
+  await using source = await startMariadb(world);
+  await using target = await startMariadb(world);
+  for (const server of [source, target]) await server.sql("CREATE DATABASE b; CREATE TABLE b.t (id INT PRIMARY KEY)");
+  const listed = new Set<number>();
+  const afterTurn = (run: () => void) => {
+    listed.add(live.open[0]?.ledger.rows.size ?? 0);
+    world.clock.afterTurn(run);
+  };
+  const task = {
+    world: { ...world, clock: { ...world.clock, afterTurn } },
+    subtasks: [testSubtask(source, target)],
+    status: async () => undefined,
+  } as const;
+  await using servers = serversOf(task);
+  const live = await openTaskComparison(task, servers, [await logEnd(servers.at(0), signal)], signal);
+  await source.sql("INSERT INTO b.t SELECT seq FROM b.seq_1_to_25000");
+  await live.read([await logEnd(servers.at(0), signal)], signal);
+  expect([...listed].filter((count) => count > 0)).toEqual([10_000, 20_000]);
+  expect(live.open[0]?.ledger.rows.size).toBe(25_000);
+});

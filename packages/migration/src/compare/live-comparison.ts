@@ -5,7 +5,7 @@
  *   check   those rows on both servers ──▶ equal rows leave, differences move towards confirmation
  */
 
-import { TaskGroup, type World } from "@skein/base";
+import { TaskGroup, turnOf, type World } from "@skein/base";
 import { dmErrors } from "../errors.ts";
 import { type CatalogOptions, isStructureChange, type Pairing, readCatalog } from "./catalog.ts";
 import { ChangeLog, isAtOrAfter, type LogMark, logEnd } from "./change-log.ts";
@@ -46,6 +46,7 @@ export interface Confirmed {
 }
 
 const roundKeysMax = 100_000;
+const turnKeysMax = 10_000;
 const roundsWaitingMax = 100;
 
 export async function openLiveComparison(options: LiveOptions, signal: AbortSignal): Promise<LiveComparison> {
@@ -117,9 +118,13 @@ export class LiveComparison {
     const changes = new Changes();
     for (const [at, log] of this.#logs.entries())
       await log.read(ends[at] as LogMark, this.#readers[at] as ChangeReader, changes, roundKeysMax / this.#logs.length, signal);
+    let count = 0;
     for (const [id, keys] of changes.keys) {
       const ledger = this.#tables.get(id)?.ledger;
-      for (const [key, action] of keys) ledger?.change(key, action);
+      for (const [key, action] of keys) {
+        ledger?.change(key, action);
+        if (++count % turnKeysMax === 0) await turnOf(this.#options.world.clock);
+      }
     }
     for (const id of changes.whole) this.#tables.get(id)?.ledger.changeAll();
     for (const id of changes.redefined) this.distrust(id);
@@ -166,8 +171,7 @@ export class LiveComparison {
       const { clock } = this.#options.world;
       const startedMs = clock.monotonicMs();
       if (startedMs < watched.restsUntilMs) return;
-      const hasLost = ledger.due(look.passed).some((key) => ledger.rows.get(key)?.isLost);
-      if (ledger.needsScan || hasLost || !isFindable) await this.#scan(table, ledger, look, signal);
+      if (ledger.needsScan || ledger.hasLostRowDue(look.passed) || !isFindable) await this.#scan(table, ledger, look, signal);
       else if (!table.isKeyIndexed) await this.#lookUp(table, ledger, due, look, signal);
       watched.restsUntilMs = startedMs + (clock.monotonicMs() - startedMs) * (1 + this.#options.scanRestFactor);
     } catch (error) {
@@ -188,7 +192,7 @@ export class LiveComparison {
       },
     });
     ledger.needsScan = !isComplete;
-    if (isComplete) return ledger.record(ledger.rows.keys(), differences, null, look);
+    if (isComplete) return ledger.recordScan(differences, look);
     // An incomplete scan may have kept only one side of a difference.
     ledger.suspect(differences, look);
     if (!table.isKeyIndexed) await this.#lookUp(table, ledger, ledger.due(look.passed).slice(0, this.#options.lookupKeysMax), look, signal);
@@ -196,15 +200,15 @@ export class LiveComparison {
 
   async #lookUp(table: ComparedTable, ledger: Ledger, due: readonly RowKey[], look: Look, signal: AbortSignal): Promise<void> {
     const { lookupKeysMax } = this.#options;
-    const keys = due.filter((key) => ledger.rows.get(key)?.isLost === false);
-    for (let from = 0; from < keys.length; from += lookupKeysMax) {
-      const batch = keys.slice(from, from + lookupKeysMax);
+    for (let from = 0; from < due.length; from += lookupKeysMax) {
+      const batch = due.slice(from, from + lookupKeysMax).filter((key) => ledger.rows.get(key)?.isLost === false);
+      if (batch.length === 0) continue;
       const seen = batch.some((key) => ledger.rows.get(key)?.round !== 0) ? new Set<RowKey>() : null;
       const found = await this.#comparer.lookUp(table, batch, seen, signal);
       const differences = found.differences.filter((each) => this.#counts(table, ledger, each));
       // A collation can match more rows than were asked for, and different ones on each side.
       const asked = differences.filter(({ key }) => batch.includes(key));
-      ledger.record(found.isComplete ? batch : [], asked, seen, look);
+      ledger.recordLookup(found.isComplete ? batch : [], asked, seen, look);
       ledger.suspect(differences, look);
       ledger.needsScan ||= !found.isComplete;
     }

@@ -30,6 +30,9 @@ export interface Look {
 
 const actions = { "only in the target": "delete", "missing in the target": "insert", different: "update" } as const;
 const rowBytes = 150;
+const changed = (action: Action): OpenRow => ({ action, round: 0, difference: null, sinceMs: 0, isLost: false });
+/** Shared, since a backlog names rows by the hundred thousand. */
+const changedRows = { insert: changed("insert"), update: changed("update"), delete: changed("delete") };
 
 export class Ledger {
   readonly rows = new Map<RowKey, OpenRow>();
@@ -47,7 +50,7 @@ export class Ledger {
   }
 
   change(key: RowKey, action: Action): void {
-    this.rows.set(key, { action, round: 0, difference: null, sinceMs: 0, isLost: false });
+    this.rows.set(key, changedRows[action]);
   }
 
   changeAll(): void {
@@ -61,14 +64,26 @@ export class Ledger {
     return keys;
   }
 
-  confirmed(passed: number): { readonly difference: Difference; readonly sinceMs: number }[] {
-    return [...this.rows.values()].flatMap(({ round, difference, sinceMs }) =>
-      difference !== null && round <= passed ? [{ difference, sinceMs }] : [],
-    );
+  hasLostRowDue(passed: number): boolean {
+    return this.rows.values().some(({ round, isLost }) => isLost && round <= passed);
   }
 
-  /** `covered` are the keys that were compared. `seen` are those that either side has; null after a scan. */
-  record(covered: Iterable<RowKey>, differences: readonly Difference[], seen: ReadonlySet<RowKey> | null, look: Look): void {
+  confirmed(passed: number): { readonly difference: Difference; readonly sinceMs: number }[] {
+    const found = [];
+    for (const { round, difference, sinceMs } of this.rows.values())
+      if (difference !== null && round <= passed) found.push({ difference, sinceMs });
+    return found;
+  }
+
+  /** After a complete scan, all other rows are equal. */
+  recordScan(differences: readonly Difference[], look: Look): void {
+    const differing = differences.map((each) => [each.key, afterDifference(this.rows.get(each.key), each, look)] as const);
+    this.rows.clear();
+    for (const [key, row] of differing) this.rows.set(key, row);
+  }
+
+  /** `covered` are the keys that were looked up. `seen` are those that either side has; it may be null if none has differed yet. */
+  recordLookup(covered: readonly RowKey[], differences: readonly Difference[], seen: ReadonlySet<RowKey> | null, look: Look): void {
     const differing = new Set(differences.map(({ key }) => key));
     for (const key of covered) {
       const row = this.rows.get(key);
