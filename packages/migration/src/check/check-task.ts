@@ -30,9 +30,10 @@ import {
 import { autoIncrementProblems, shardProblems } from "./core/structure.ts";
 import { untestedVersion } from "./core/tested-versions.ts";
 import { dumperProblems, unevenSelection } from "./dumper-settings.ts";
-import { loopFaults, ownSourceFaults } from "./own-source.ts";
+import { ownSourceFaults } from "./own-source.ts";
 import { ownSqlProblems } from "./own-sql.ts";
 import { replicatedChangeProblems } from "./replicated-changes.ts";
+import { loopFaults } from "./replication-loops.ts";
 import { checkRowImages, readTablePairs } from "./row-image-check.ts";
 import { collidingKeys } from "./shard-keys.ts";
 import { open, readGrants, readSource, type Source, unreadableSchemas, variable } from "./source-facts.ts";

@@ -1,4 +1,5 @@
 /** What the target's existing tables bring with them that would make their rows differ from the source's. */
+
 import { type CodedError, timeLimit, type World } from "@skein/base";
 import { type Connection, MysqlServerError, quoteIdentifier, quoteTable, quoteText } from "@skein/mysql";
 import type { SubtaskConfig } from "../config/subtask-config.ts";
@@ -13,11 +14,10 @@ import { tableName } from "../shard/core/group.ts";
 import type { NameFolding } from "../sync/server-defaults.ts";
 import { keysFromOutside, readForeignKeys } from "../target/foreign-keys.ts";
 import { cutoverKey, warningQuery } from "../target/row-warning-store.ts";
+import { otherServerMsMax } from "./same-server.ts";
 import type { Source } from "./source-facts.ts";
 
 type Server = Pick<Connection, "query">;
-
-const otherSourceMsMax = 3000;
 
 /**
  * Triggers on the tables that a task writes, events in their schemas, and names among those that mean one table in the target.
@@ -280,9 +280,9 @@ async function filledTables(world: World, subtask: SubtaskConfig, target: Connec
   ];
 }
 
-/** None if the source does not answer: another task's trouble must not hold up this one. */
+/** None if the source does not answer in time. */
 async function presentTables(world: World, { from }: SubtaskConfig, signal: AbortSignal) {
-  using limit = timeLimit(world.clock, otherSourceMsMax, [signal]);
+  using limit = timeLimit(world.clock, otherServerMsMax, [signal]);
   try {
     await using connection = await openSource(world, from, limit.signal);
     return await listTables(connection, limit.signal);

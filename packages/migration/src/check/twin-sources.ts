@@ -3,7 +3,7 @@ import type { CodedError, World } from "@skein/base";
 import { quoteTable } from "@skein/mysql";
 import { dmErrors } from "../errors.ts";
 import { routedTables } from "../filter/core/table-selection.ts";
-import { isOneServer } from "./own-source.ts";
+import { isOneServer } from "./same-server.ts";
 import type { Source } from "./source-facts.ts";
 
 /** For sources that bring one table of one server to the same place. */
