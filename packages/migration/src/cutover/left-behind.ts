@@ -27,7 +27,7 @@ export async function describeLeftBehind(
   accounts: readonly OldAccount[],
   signal: AbortSignal,
 ): Promise<string[]> {
-  const tables = pairings.flatMap(({ sources, target }) => [...sources, target]);
+  const tables = pairings.flatMap(({ sources }) => sources);
   // The new side may list its names in lower case.
   const fold = (place: PlaceName) => nameOf(place).toLowerCase();
   const lines: string[] = [];

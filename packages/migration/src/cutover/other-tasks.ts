@@ -1,5 +1,6 @@
 /** What else writes, or wrote, to the sides of a cutover. Its comparison sees only the task as it is now. */
 import type { Pairing } from "../compare/catalog.ts";
+import type { SubtaskConfig } from "../config/subtask-config.ts";
 import { backSuffix } from "../filter/core/back-tables.ts";
 import { selectionOf } from "../filter/core/table-selection.ts";
 import { connect, metaName, rowsIfThere } from "../live/servers.ts";
@@ -30,27 +31,36 @@ export function warnOfOtherWaysBack({ leader, master, request, task, say }: RunC
       const forward = name.slice(0, -backSuffix.length);
       if (forward === request.task || source !== backSourceId(forward)) continue;
       const [other] = subtasksOf(leader.state, name, [source], (text) => master.cipher.decrypt(text));
-      if (other?.from.host !== host || other.from.port !== port) continue;
-      const { filter } = selectionOf(other);
-      const shared = [...new Set(pairings.map(({ target }) => target.schema))].filter((schema) => filter.schemaAllowed(schema));
-      if (shared.length > 0)
-        say(`Warning: create no tables in ${shared.join(", ")} while task ${name} runs too. Both ways back would apply their changes.`);
+      if (other?.from.host === host && other.from.port === port)
+        warnOfSharedSchemas(
+          say,
+          other,
+          pairings.map(({ target }) => target),
+          "Both ways back would apply their changes",
+        );
     }
 }
 
 /** A task that still runs from the old side brings the way back's new tables to the new side again, and so on without end. */
 export function warnOfOtherWaysThere({ leader, master, task, say }: RunContext, pairings: readonly Pairing[]): void {
   const [{ sourceId, name: own, to }] = task.subtasks;
-  const schemas = [...new Set(pairings.flatMap(({ sources }) => sources.map(({ schema }) => schema)))];
   for (const [name, stage] of leader.state.stages.get(sourceId) ?? []) {
     if (name === own || stage === "Stopped") continue;
     const [other] = subtasksOf(leader.state, name, [sourceId], (text) => master.cipher.decrypt(text));
-    if (other?.to.host !== to.host || other.to.port !== to.port) continue;
-    const { filter } = selectionOf(other);
-    const shared = schemas.filter((schema) => filter.schemaAllowed(schema));
-    if (shared.length > 0)
-      say(`Warning: create no tables in ${shared.join(", ")} while task ${name} runs too. Their rows would circle through the way back.`);
+    if (other?.to.host === to.host && other.to.port === to.port)
+      warnOfSharedSchemas(
+        say,
+        other,
+        pairings.flatMap(({ sources }) => sources),
+        "Their rows would circle through the way back",
+      );
   }
+}
+
+function warnOfSharedSchemas(say: RunContext["say"], other: SubtaskConfig, tables: readonly { schema: string }[], effect: string): void {
+  const { filter } = selectionOf(other);
+  const shared = [...new Set(tables.map(({ schema }) => schema))].filter((schema) => filter.schemaAllowed(schema));
+  if (shared.length > 0) say(`Warning: create no tables in ${shared.join(", ")} while task ${other.name} runs too. ${effect}.`);
 }
 
 /** `read_only` belongs to the whole server, so a cutover that found it set relies on it too. */

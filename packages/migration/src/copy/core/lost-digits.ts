@@ -12,7 +12,7 @@ import {
   typeFacts,
 } from "@skein/mysql";
 import { bytesOf } from "../../target/core/meta-tables.ts";
-import { cutsWhiteSpace, floatDigits, plainInteger, replacesNull } from "../../target/core/strictness.ts";
+import { cutsWhiteSpace, floatDigits, plainInteger, replacesNull, shortTimestampEndSeconds } from "../../target/core/strictness.ts";
 
 export interface LostDigits {
   readonly column: string;
@@ -35,7 +35,7 @@ export function lostDigits(source: TableDefinition, target: TableDefinition, has
     const conditions = [
       conditionFor(name, column, to),
       ...floatConditions(name, column, to),
-      mayOverflow ? `UNIX_TIMESTAMP(${name}) >= ${2 ** 31}` : null,
+      mayOverflow ? `UNIX_TIMESTAMP(${name}) >= ${shortTimestampEndSeconds}` : null,
     ];
     if (column.nullable && replacesNull(column, to)) conditions.push(`${name} IS NULL`);
     return conditions.flatMap((condition) => (condition === null ? [] : [{ column: column.name, condition }]));

@@ -22,6 +22,8 @@ export const strictMode = `STRICT_ALL_TABLES,${lenientMode}`;
 
 /** The last TIMESTAMP of most servers, in UTC. In lenient mode they store a later one as zero. */
 export const shortTimestampMax = "2038-01-19 03:14:07.999999";
+/** The second after it, since the epoch. */
+export const shortTimestampEndSeconds = 2 ** 31;
 
 export interface ValueSet {
   /** Found in any text that contains such a value, raw or as a literal, so it tells whether a whole packet of rows is worth a look. */
