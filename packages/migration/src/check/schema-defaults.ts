@@ -18,16 +18,24 @@ export interface RoutedSchema {
   readonly dialect: DdlDialect;
 }
 
-/** A `meta-schema` with any other name than the default may be one of the application's. */
 export async function readRoutedSchemas(
   source: Server,
-  { filter, router }: TableSelection,
+  selection: TableSelection,
   signal: AbortSignal,
   decode?: Decode,
 ): Promise<RoutedSchema[]> {
-  return (await readCollations(source, signal, decode))
+  return routeSchemas(await readCollations(source, signal, decode), selection, dialectOf(source));
+}
+
+/** A `meta-schema` with any other name than the default may be one of the application's. */
+export function routeSchemas(
+  schemas: readonly Pick<RoutedSchema, "name" | "collation">[],
+  { filter, router }: TableSelection,
+  dialect: DdlDialect,
+): RoutedSchema[] {
+  return schemas
     .filter(({ name }) => name !== defaultMetaSchema && filter.schemaAllowed(name))
-    .flatMap((schema) => [...new Set(router.schemasOf(schema.name))].map((to) => ({ ...schema, to, dialect: dialectOf(source) })));
+    .flatMap((schema) => [...new Set(router.schemasOf(schema.name))].map((to) => ({ ...schema, to, dialect })));
 }
 
 /** A schema that several are merged into has no defaults that would be the right ones. */

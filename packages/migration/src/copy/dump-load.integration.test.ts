@@ -497,11 +497,11 @@ test("a dump loads sequences before their tables, and the rows of a MERGE table 
   await rm(folder, { recursive: true });
 });
 
-async function loadFiles(server: DatabaseServer, files: Readonly<Record<string, string>>) {
+async function loadFiles(server: DatabaseServer, files: Readonly<Record<string, string>>, flavor = server.family) {
   await using folder = await mkdtempDisposable("/tmp/skein-dump-");
   for (const [name, text] of Object.entries({ metadata: "Started dump at: 2026-01-01 00:00:00\n", ...files }))
     await writeFile(join(folder.path, name), text);
-  const config = subtask(server, server);
+  const config = subtask(server, server, { flavor });
   await using load = createLoadUnit(world, { ...config, loader: { ...config.loader, dir: folder.path }, mode: "load" }, { worker: "w" });
   await load.run(never);
   return load.status();
@@ -529,4 +529,36 @@ test("another tool's dump has UUIDs and addresses as plain strings", async () =>
   });
   expect(status).toMatchObject({ load: { warnings: [] } });
   expect(await server.sql("SELECT * FROM d.t")).toEqual([{ Id: id, s: "a,(b", ip: "2001:db8::12:345" }]);
+});
+
+test("a load warns of the target's triggers, events and names, and of what it lacks, although no source has the dump's tables", async () => {
+  await using server = await startMariadb(world, { settings: { ...settings, "lower-case-table-names": "1", "event-scheduler": "ON" } });
+  await server.sql(`CREATE DATABASE d COLLATE latin1_bin; USE d; CREATE TABLE t (a INT); CREATE TABLE other (a INT);
+    CREATE TRIGGER twice BEFORE INSERT ON t FOR EACH ROW SET NEW.a = NEW.a * 2;
+    CREATE TRIGGER idle BEFORE INSERT ON other FOR EACH ROW SET NEW.a = 0;
+    CREATE EVENT nightly ON SCHEDULE EVERY 1 DAY DO SELECT 1`);
+  const status = await loadFiles(server, {
+    "d-schema-create.sql": "CREATE DATABASE `d` /*!40100 DEFAULT CHARACTER SET utf8mb4 COLLATE utf8mb4_bin */;",
+    "d.t-schema.sql": "CREATE TABLE t (a INT);",
+    "d.t.sql": "INSERT INTO t VALUES (1);",
+    "d.u-schema.sql": "CREATE TABLE u (a INT);",
+    "d.U-schema.sql": "CREATE TABLE U (a INT);",
+  });
+  const warnings = [
+    [26114, "`d`.`U` and `d`.`u`"],
+    [26112, "twice"],
+    [26137, "nightly"],
+    [26121, "COLLATE utf8mb4_bin"],
+  ] as const;
+  expect(status).toMatchObject({ load: { warnings: warnings.map(([code, text]) => ({ code, detail: expect.stringContaining(text) })) } });
+});
+
+test("a load names the collations and engines of its dump that the target lacks", async () => {
+  await using server = await startMysql(world, { settings });
+  const files = {
+    "d-schema-create.sql": "CREATE DATABASE `d`;",
+    "d.t-schema.sql": "CREATE TABLE t (a TEXT) ENGINE=Aria DEFAULT CHARSET=utf8mb4 COLLATE=utf8mb4_uca1400_ai_ci;",
+  };
+  const warnings = ["utf8mb4_uca1400_ai_ci", "Aria"].map((text) => expect.objectContaining({ detail: expect.stringContaining(text) }));
+  expect(await loadFiles(server, files, "mariadb")).toMatchObject({ load: { warnings: expect.arrayContaining(warnings) } });
 });

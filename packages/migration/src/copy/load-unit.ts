@@ -35,6 +35,7 @@ import { openDumpFolder } from "./open-dump-folder.ts";
 import { registerTargets } from "./register-targets.ts";
 import { explainDuplicate, finishTargetTable, linkForeignKeys, targetName } from "./structures.ts";
 import { tableDifferences } from "./table-differences.ts";
+import { dumpRisks, warnOfOtherWriters } from "./target-risks.ts";
 
 /** More connections do not help: a few saturate the target. */
 const connectionsMax = 16;
@@ -207,7 +208,8 @@ class LoadUnit implements Unit {
       );
     const omitted: CodedError[] = [];
     const omit = (sequence: string) => omitted.push(dmErrors.sequenceOmitted([sequence]));
-    const tables = await prepareLoadedTables({ config, folder, files, target, flavor, log: this.#log, warnOfFile, omit }, signal);
+    const structures = await prepareLoadedTables({ config, folder, files, target, flavor, log: this.#log, warnOfFile, omit }, signal);
+    const { tables } = structures;
     const begun = [...done].flatMap(([name, offset]) => (offset > 0 ? (files.get(name) ?? []) : []));
     const filled = new Set(begun.flatMap((file) => (file.kind === "data" ? `${file.schema}\0${file.table}` : [])));
     const planned = [...tables].map(([key, table]) => ({ ...table, hasRows: filled.has(key) }));
@@ -289,11 +291,13 @@ class LoadUnit implements Unit {
       await finishTargetTable(target, definition, route, { isOurs: false, nextNumber }, signal);
       await linkForeignKeys(target, definition, route, signal);
     }
+    await warnOfOtherWriters({ world: this.#world, config, target }, tables.values(), signal);
     if (this.#config.mode !== "load&sync")
       this.#differences = [
         ...omitted,
         ...(metadata === null ? [] : laterRowWarnings(metadata, tables.values())),
         ...(await tableDifferences({ target, flavor, log: this.#log }, tables.values(), signal)),
+        ...(await dumpRisks({ config, target, flavor }, structures, signal)),
       ];
     if (metadata !== null) await this.#saveWatermarks(target, metadata, tables, flavor);
     await saveDump(target, checkpoint, dump, "loaded");

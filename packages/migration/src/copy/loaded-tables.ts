@@ -40,6 +40,12 @@ export interface LoadedTable {
   readonly writtenName: string | null;
 }
 
+export interface LoadedStructures {
+  readonly tables: ReadonlyMap<string, LoadedTable>;
+  /** Those whose defaults the dump gives. */
+  readonly schemas: ReadonlyMap<string, SourceSchema>;
+}
+
 interface DumpedTable {
   readonly schema: string;
   readonly table: string;
@@ -59,7 +65,7 @@ interface Load {
   readonly omit: (sequence: string) => void;
 }
 
-export async function prepareLoadedTables(load: Load, signal: AbortSignal): Promise<Map<string, LoadedTable>> {
+export async function prepareLoadedTables(load: Load, signal: AbortSignal): Promise<LoadedStructures> {
   const { config, target, flavor, log } = load;
   const { filter, router } = selectionOf(config);
   const defaults = await prepareSchemas(load, filter, router, signal);
@@ -81,7 +87,7 @@ export async function prepareLoadedTables(load: Load, signal: AbortSignal): Prom
     const writtenName = subjectOf(bytesOf(source.create));
     tables.set(`${schema}\0${table}`, { schema, table, route, definition, place, writtenName, nextNumber: nextNumberOf(source.create) });
   }
-  return tables;
+  return { tables, schemas: defaults };
 }
 
 const tableFiles = (files: Load["files"]) => [...files.values()].flatMap((file) => (file.kind === "table" ? [file] : []));

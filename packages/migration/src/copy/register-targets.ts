@@ -9,9 +9,10 @@ import type { CopyRun } from "./copy-run.ts";
 import { saveAll } from "./copy-store.ts";
 import { targetName } from "./structures.ts";
 import { isFilled } from "./table-place.ts";
+import { warnOfOtherWriters } from "./target-risks.ts";
 
 /**
- * Warns of rows that a table had before the task came to it. The precheck does too, but it may have run long ago, or through a route that
+ * Warns of rows and triggers that a table had before the task came to it. The precheck does too, but it may have run long ago, or through a route that
  * shows no warnings. `isFresh`: a plain table that this source has not written to.
  */
 export async function registerTargets(
@@ -20,6 +21,7 @@ export async function registerTargets(
   signal: AbortSignal,
 ): Promise<void> {
   const { target, store } = run;
+  await warnOfOtherWriters(run, tables, signal);
   const routes = new Map(tables.map(({ route }) => [targetName(route), route]));
   const begun = new Set(tables.flatMap(({ route, isFresh }) => (isFresh ? [] : targetName(route))));
   let subtasks: readonly SubtaskConfig[] | undefined;
