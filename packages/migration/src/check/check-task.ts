@@ -30,10 +30,11 @@ import {
 import { autoIncrementProblems, shardProblems } from "./core/structure.ts";
 import { untestedVersion } from "./core/tested-versions.ts";
 import { dumperProblems, unevenSelection } from "./dumper-settings.ts";
+import { nativeReplicationRisks } from "./native-replication.ts";
 import { ownSourceFaults } from "./own-source.ts";
 import { ownSqlProblems } from "./own-sql.ts";
 import { replicatedChangeProblems } from "./replicated-changes.ts";
-import { loopFaults } from "./replication-loops.ts";
+import { findLoops } from "./replication-loops.ts";
 import { checkRowImages, readTablePairs } from "./row-image-check.ts";
 import { collidingKeys } from "./shard-keys.ts";
 import { open, readGrants, readSource, type Source, unreadableSchemas, variable } from "./source-facts.ts";
@@ -455,12 +456,14 @@ function structureItems(
         ofTask.unshift(...(await twinSourceRisks(world, sources, signal)));
         if (replicates) ofTask.push(...(await mergeRisks(world, sources, others, target, fold, signal)));
         for (const source of sources) {
-          const loopsWith = (tasks: readonly SubtaskConfig[]) => loopFaults(world, source, target, tasks.filter(doesSync), signal);
-          const faults = [...(await ownSourceFaults(world, source, target, signal)), ...(await loopsWith(started))];
+          const { subtask, connection } = source;
+          const loops = await findLoops(world, source, target, started.filter(doesSync), stopped.filter(doesSync), signal);
+          const faults = [...(await ownSourceFaults(world, source, target, signal)), ...loops.faults];
           problems.unshift(...faults.flatMap(({ message }) => fail(message)));
-          ofTask.unshift(...(await loopsWith(stopped)));
+          ofTask.unshift(...loops.risks);
+          if (subtask.mode !== "dump") ofTask.unshift(...(await nativeReplicationRisks(subtask.sourceId, connection, target, signal)));
           problems.unshift(...(await ownSqlProblems(source, target, signal)));
-          if (source.subtask.mode === "all") problems.unshift(...unevenSelection(source));
+          if (subtask.mode === "all") problems.unshift(...unevenSelection(source));
           if (isCopying) problems.unshift(...(await dumperProblems(source, target, signal)));
         }
         const placed = startTime === "" ? sources.map(({ subtask }) => subtask) : [];

@@ -1,6 +1,6 @@
 import { startMariadb } from "@skein/servers";
 import { expect, test } from "vitest";
-import type { SubtaskConfig } from "../config/subtask-config.ts";
+import { emptyTableFilter, type SubtaskConfig } from "../config/subtask-config.ts";
 import { world } from "../sync/testing/running-unit.ts";
 import { testSubtask } from "../testing/subtask.ts";
 import { checkTask } from "./check-task.ts";
@@ -28,7 +28,7 @@ test("the prechecks refuse a task whose changes another task would bring back", 
   await using one = await startMariadb(world);
   await using other = await startMariadb(world);
   await one.sql("CREATE DATABASE shop; CREATE TABLE shop.t (id INT PRIMARY KEY)");
-  const own = testSubtask(one, other, { mode: "all" });
+  const own = testSubtask(one, other, { mode: "all", blockAllowList: { ...emptyTableFilter, doDbs: ["shop"] } });
   const back = testSubtask(other, one, { name: `${own.name}-back`, sourceId: "new" });
   const verdict = async (stage: "started" | "stopped", change: Partial<SubtaskConfig> = {}) => {
     const { passed, text } = await checkTask(world, [own], { [stage]: [{ ...back, ...change }] });
@@ -44,4 +44,21 @@ test("the prechecks refuse a task whose changes another task would bring back", 
     { name: `${own.name}-back`, sourceId: `${own.name}-target` },
   ];
   for (const change of harmless) expect(await verdict("started", change)).toEqual({ passed: true, isNamed: false });
+});
+
+test("the prechecks warn of a task that would bring back tables which do not exist yet", async () => {
+  await using one = await startMariadb(world);
+  await using other = await startMariadb(world);
+  const [own, back] = [testSubtask(one, other, { mode: "all" }), testSubtask(other, one, { name: "fallback", sourceId: "new" })];
+  const verdict = async (ownDbs: string[], backDbs: string[], mode: SubtaskConfig["mode"] = "all") => {
+    const listed = (subtask: SubtaskConfig, doDbs: string[]) => ({ ...subtask, blockAllowList: { ...subtask.blockAllowList, doDbs } });
+    const { passed, text } = await checkTask(world, [{ ...listed(own, ownDbs), mode }], { started: [listed(back, backDbs)] });
+    expect(passed).toBe(true);
+    return /26158.*?replicates (\S+)/.exec(text)?.[1];
+  };
+  expect(await verdict(["shop"], ["shop"])).toBe("`shop`.`*`");
+  expect(await verdict(["shop*"], ["shop_1"])).toBe("`shop_1`.`*`");
+  expect(await verdict([], [])).toBe("`*`.`*`");
+  expect(await verdict(["shop"], ["blog"])).toBeUndefined();
+  expect(await verdict(["shop"], ["shop"], "full")).toBeUndefined();
 });

@@ -1,5 +1,6 @@
 /** A replica or a Galera node leaves other servers' changes out of its binlog unless `log_slave_updates` is on. */
 import { type Connection, MysqlServerError } from "@skein/mysql";
+import { refusalIn } from "../target/target-errors.ts";
 import type { CheckProblem } from "./core/report.ts";
 import { variable } from "./source-facts.ts";
 
@@ -34,14 +35,20 @@ async function mariadbRole(source: Connection, signal: AbortSignal): Promise<Rol
 }
 
 async function mysqlRole(source: Connection, signal: AbortSignal): Promise<Role> {
-  const { columns, rows } = await source.query("SHOW REPLICA STATUS", signal).catch((error: unknown) => {
+  const channels = await mysqlChannels(source, signal);
+  if (channels.length === 0) return "primary";
+  return channels.some(({ isApplying }) => isApplying) ? "receiving" : "resting";
+}
+
+/** One for each primary that the server is set up to replicate from. */
+export async function mysqlChannels(server: Pick<Connection, "query">, signal: AbortSignal) {
+  const { columns, rows } = await server.query("SHOW REPLICA STATUS", signal).catch((error: unknown) => {
     // Its name before 8.0.22.
-    if (error instanceof MysqlServerError && error.errno === 1064) return source.query("SHOW SLAVE STATUS", signal);
+    if (refusalIn(error)?.errno === 1064) return server.query("SHOW SLAVE STATUS", signal);
     throw error;
   });
-  const running = columns.findIndex(({ name }) => name.endsWith("_SQL_Running"));
-  if (rows.length === 0) return "primary";
-  return rows.some((row) => row[running] === "Yes") ? "receiving" : "resting";
+  const [running = -1, uuid = -1] = ["_SQL_Running", "_UUID"].map((end) => columns.findIndex(({ name }) => name.endsWith(end)));
+  return rows.map((row) => ({ isApplying: row[running] === "Yes", primaryUuid: row[uuid] }));
 }
 
 /** "primary" also if the account may not ask. */

@@ -9,27 +9,54 @@ import { routedTables, selectionOf } from "../filter/core/table-selection.ts";
 import { leadsTo } from "./same-server.ts";
 import type { Source } from "./source-facts.ts";
 
-/** For each of the cluster's `replicating` tasks that brings a table of the target back to one that this task reads. */
-export async function loopFaults(
+interface Table {
+  readonly schema: string;
+  readonly table: string;
+}
+
+/**
+ * The other replicating tasks that bring a table of the target back to one that this task reads. It is only a risk if that task is
+ * `stopped`, or if no such table exists yet.
+ */
+export async function findLoops(
   world: World,
   source: Source,
   target: Connection,
-  replicating: readonly SubtaskConfig[],
+  started: readonly SubtaskConfig[],
+  stopped: readonly SubtaskConfig[],
   signal: AbortSignal,
-): Promise<CodedError[]> {
-  const { subtask } = source;
-  const { filter } = selectionOf(subtask);
-  const written = subtask.mode === "dump" ? [] : routedTables(source).map(({ route }) => route);
-  const faults: CodedError[] = [];
-  for (const other of replicating) {
+): Promise<Record<"faults" | "risks", CodedError[]>> {
+  const { subtask, connection, tables } = source;
+  const loops: Record<"faults" | "risks", CodedError[]> = { faults: [], risks: [] };
+  for (const other of subtask.mode === "dump" ? [] : [...started, ...stopped]) {
     // A cutover lets only one of a task and its way back run.
     if (other.name === subtask.name || isWayBackOf(other, subtask) || isWayBackOf(subtask, other)) continue;
-    const back = routedTables({ subtask: other, tables: written }).find(({ route }) => filter.tableAllowed(route.schema, route.table));
-    if (back === undefined || !(await leadsTo(world, other.from, subtask.to, target, signal))) continue;
-    if (await leadsTo(world, other.to, subtask.from, source.connection, signal))
-      faults.push(dmErrors.replicatedBack([other.name, quoteTable(back.schema, back.table), subtask.sourceId]));
+    const present = firstReturned(subtask, other, tables);
+    const returned =
+      present ??
+      (subtask.mode === "full" || subtask.mode === "load" ? undefined : firstReturned(subtask, other, tablesToCome(subtask, other)));
+    if (returned === undefined || !(await leadsTo(world, other.from, subtask.to, target, signal))) continue;
+    if (!(await leadsTo(world, other.to, subtask.from, connection, signal))) continue;
+    const error = dmErrors.replicatedBack([other.name, quoteTable(returned.schema, returned.table), subtask.sourceId]);
+    loops[present !== undefined && started.includes(other) ? "faults" : "risks"].push(error);
   }
-  return faults;
+  return loops;
+}
+
+/** By its name in the target. */
+function firstReturned(subtask: SubtaskConfig, other: SubtaskConfig, tables: readonly Table[]): Table | undefined {
+  const { filter } = selectionOf(subtask);
+  const written = routedTables({ subtask, tables }).map(({ route }) => route);
+  return routedTables({ subtask: other, tables: written }).find(({ route }) => filter.tableAllowed(route.schema, route.table));
+}
+
+/** A pattern stands for the names that it matches, since a wildcard matches itself. */
+function tablesToCome(...subtasks: readonly SubtaskConfig[]): Table[] {
+  const named = subtasks.flatMap(({ blockAllowList: { doDbs, doTables }, routes }) => [
+    ...doTables,
+    ...[...doDbs, ...routes.map(({ schemaPattern }) => schemaPattern)].map((schema) => ({ schema, table: "*" })),
+  ]);
+  return [...named, { schema: "*", table: "*" }];
 }
 
 /** A fallback that was made by hand may have the name too. */

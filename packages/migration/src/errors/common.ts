@@ -333,6 +333,17 @@ export const commonErrors = {
     (one: string, other: string, table: string) => `sources ${one} and ${other} are one server, so the rows of ${table} arrive twice`,
     "Please correct `from` in the file of one source, or give the two different tables.",
   ),
+  sourceFollowsTarget: check(
+    26160,
+    (source: string) =>
+      `source ${source} is a replica of the target, so the task's writes return to it, and overwrite or multiply its rows`,
+    "Unless its filters leave out the task's tables, please run `STOP REPLICA` in the source at once. If the task has run, check the source's rows against a backup. For a fallback, use `cutover --reverse`.",
+  ),
+  targetFollowsSource: check(
+    26161,
+    (source: string) => `the target is a replica of source ${source}, so changes arrive twice, which doubles rows without a key`,
+    "Unless its filters leave out the task's tables, please run `STOP REPLICA` in the target. If the task has run, also run `validation repair --all-rows`.",
+  ),
   schemaDefaults: check(
     26121,
     (schema: string, own: string, other: string, alter: string) =>

@@ -69,6 +69,7 @@ import { TargetDefinitions } from "./target-definitions.ts";
 import { defaultZone } from "./time-zones.ts";
 import { warnOfUncopiedTables } from "./uncopied-tables.ts";
 import { untilSourceMoves } from "./watch-address.ts";
+import { watchReplicas } from "./watch-replicas.ts";
 
 type Stream = AsyncIterable<readonly BinlogEvent[]>;
 
@@ -522,6 +523,7 @@ class Syncer implements SyncUnit {
       },
       (s: AbortSignal) => this.#definitions.watch(replication, s),
       (s: AbortSignal) => logWatch.watch(s),
+      (s: AbortSignal) => watchReplicas({ clock: world.clock, log, source: this.#source, target, warnings }, s),
       async (s: AbortSignal) => await rowGuard?.watch(s),
       async (s: AbortSignal) => await this.#filterGuard?.watch(filterZone, s),
     ];
