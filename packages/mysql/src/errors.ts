@@ -39,6 +39,6 @@ export const binlogErrors = {
     level: "high",
     message: (sql: string) => `only ROW format binlogs are supported; unexpected DML statement found in query event: ${sql}`,
     workaround:
-      "Please set `binlog_format=ROW` on the source for all sessions, and start again from a position after this statement. If the table is versioned by transaction id, MariaDB logs statements in any case: version it by TIMESTAMP instead.",
+      "Please set `binlog_format=ROW` on the source for all sessions. Then run `binlog skip`, and `validation repair --all-rows` to bring the change over. If the table is versioned by transaction id, MariaDB logs statements in any case: version it by TIMESTAMP instead.",
   }),
 };

@@ -40,7 +40,7 @@ import { RebuiltDdl } from "./rebuilt-ddl.ts";
 import { refuseOwnValues, refuseRewrite } from "./refused-alters.ts";
 import { isConditional, refuseConditionalChange, refuseDropOfTwin } from "./refused-drops.ts";
 import { refuseRemoteEngine } from "./remote-engine.ts";
-import { refuseRowStatement, refuseWritingQuery } from "./row-statements.ts";
+import { refuseRowStatement, refuseWritingQuery, warnOfSkippedRows } from "./row-statements.ts";
 import { SchemaCharsets } from "./schema-charsets.ts";
 import { commentVersion, readSessionDefaults } from "./server-defaults.ts";
 import {
@@ -199,6 +199,7 @@ export class DdlHandler {
     const instead = told.find(({ kind }) => kind !== "inject");
     if (instead?.kind === "skip") {
       log.info("statement is skipped on request", { position: start.offset, file: start.file });
+      await warnOfSkippedRows(this.#options, logged, signal);
       outcomes.push(await this.#rebuilt.skip(logged.tryStatements() ?? [], event, signal));
     } else if (instead !== undefined) outcomes.push(await carryOut(instead));
     else outcomes.push(await this.#statement(logged, sharded, signal));

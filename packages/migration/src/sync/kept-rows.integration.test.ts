@@ -169,3 +169,18 @@ test("a shard that was taken out of the task keeps its rows when another is trun
   await expect(catchUp({ ...config, blockAllowList })).rejects.toMatchObject({ code: 36140 });
   expect(await other.sql("SELECT id FROM d.t")).toHaveLength(2);
 });
+
+test("`binlog skip` of a change that was logged as a statement leaves a warning", async () => {
+  const config = await prepare(mariadb, other, { copied: "CREATE TABLE t (k INT PRIMARY KEY); INSERT t VALUES (1)", logged: "DO 0" });
+  const running = start(config);
+  try {
+    await synced(running, config);
+    const [end] = await mariadb.sql("SHOW MASTER STATUS");
+    await running.unit.handleError({ op: "Skip", binlogPos: `${end?.["File"]}:${end?.["Position"]}`, sqls: [] });
+    await mariadb.sql("SET binlog_format = STATEMENT; DELETE FROM d.t");
+    await synced(running, config);
+    expect(await comparedWarnings(running)).toMatchObject([{ code: 36173, detail: expect.stringContaining("`binlog skip`") }]);
+  } finally {
+    await running.kill();
+  }
+});
