@@ -100,7 +100,7 @@ async function withoutDropped(tables: SourceTable[], connection: Connection, sig
 /** Describes the entries of lists, the routes and the filters that select nothing that the account can see. */
 export async function unmatchedEntries({ subtask, connection, tables }: Source, signal: AbortSignal): Promise<string[]> {
   const { rows } = await connection.query("SELECT SCHEMA_NAME FROM information_schema.SCHEMATA", signal);
-  const { doDbs, doTables, ignoreDbs, ignoreTables } = subtask.blockAllowList;
+  const { ignoreDbs, ignoreTables } = subtask.blockAllowList;
   // A wildcard that excludes may be meant for names to come.
   const ignored = [
     ...ignoreDbs.map((schema) => ({ key: "ignore-dbs", schema, table: "" })),
@@ -115,20 +115,36 @@ export async function unmatchedEntries({ subtask, connection, tables }: Source, 
     ? []
     : (await connection.query("SELECT TABLE_SCHEMA, TABLE_NAME FROM information_schema.TABLES", signal)).rows;
   return [
-    ...doDbs.flatMap((pattern) => {
-      const filter = filterOf({ doDbs: [pattern] }, subtask);
-      return rows.some(([schema]) => filter.schemaAllowed(schema ?? "")) ? [] : `do-dbs: "${pattern}" matches no database`;
-    }),
-    ...doTables.flatMap((pattern) => {
-      const filter = filterOf({ doTables: [pattern] }, subtask);
-      const isMatched = tables.some(({ schema, table }) => filter.tableAllowed(schema, table));
-      return isMatched ? [] : `do-tables: "${pattern.schema}.${pattern.table}" matches no table in the allowed databases`;
-    }),
+    ...unmatchedDoEntries(
+      subtask,
+      rows.map(([schema]) => schema ?? ""),
+      tables,
+    ),
     ...rules.flatMap(({ key, schema, table }) => {
       const [schemas, names] = [compilePattern(schema, subtask.caseSensitive), compilePattern(table, subtask.caseSensitive)];
       if (!rows.some(([name]) => schemas.matches(name ?? ""))) return `${key}: "${schema}" matches no database`;
       const isMatched = table === "" || table === "*" || all.some(([of, name]) => schemas.matches(of ?? "") && names.matches(name ?? ""));
       return isMatched ? [] : `${key}: "${schema}.${table}" matches no table`;
+    }),
+  ];
+}
+
+/** The same for `do-dbs` and `do-tables` among these schemas and tables. */
+export function unmatchedDoEntries(
+  subtask: SubtaskConfig,
+  schemas: readonly string[],
+  tables: readonly Pick<SourceTable, "schema" | "table">[],
+): string[] {
+  const { doDbs, doTables } = subtask.blockAllowList;
+  return [
+    ...doDbs.flatMap((pattern) => {
+      const filter = filterOf({ doDbs: [pattern] }, subtask);
+      return schemas.some((schema) => filter.schemaAllowed(schema)) ? [] : `do-dbs: "${pattern}" matches no database`;
+    }),
+    ...doTables.flatMap((pattern) => {
+      const filter = filterOf({ doTables: [pattern] }, subtask);
+      const isMatched = tables.some(({ schema, table }) => filter.tableAllowed(schema, table));
+      return isMatched ? [] : `do-tables: "${pattern.schema}.${pattern.table}" matches no table in the allowed databases`;
     }),
   ];
 }

@@ -333,6 +333,14 @@ describe.each([
     });
   });
 
+  test("raise a warning if they lack a database that the task names", async () => {
+    await dumpAnew();
+    const blockAllowList = { ...config({}).blockAllowList, doDbs: ["d", "shop"] };
+    await using unit = createLoadUnit(world, config({ mode: "load", blockAllowList }), { worker: "w" });
+    await unit.run(never);
+    expect(unit.status()).toMatchObject({ load: { warnings: [{ code: 34034, detail: expect.stringContaining('"shop" matches no') }] } });
+  });
+
   test("raise a warning if a database is created without its own defaults", async () => {
     await dumpAnew();
     await rm(join(folder, "dump", "d-schema-create.sql"));

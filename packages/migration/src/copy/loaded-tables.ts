@@ -10,6 +10,7 @@ import {
   type TableDefinition,
   typeFacts,
 } from "@skein/mysql";
+import { unmatchedDoEntries } from "../check/source-facts.ts";
 import type { SubtaskConfig } from "../config/subtask-config.ts";
 import { dmErrors } from "../errors.ts";
 import type { Route, Router } from "../filter/core/router.ts";
@@ -144,6 +145,10 @@ async function readDefinitions({ config, folder, files, target, flavor, warnOfFi
   }
   if (config.mode === "load" && found.length === 0 && defined.size > 0)
     throw dmErrors.loadRun([], new Error(`the task's block-allow-list has none of the tables in ${folder.path}`));
+  const schemas = new Set(files.values().flatMap((file) => ("schema" in file ? [file.schema] : [])));
+  // Replication warns of each table that the dump lacks.
+  const unmatched = config.mode === "load" ? unmatchedDoEntries(config, [...schemas], found) : [];
+  if (unmatched.length > 0) await warnOfFile("metadata", `belongs to a dump that lacks a part of the task: ${unmatched.join("; ")}`);
   return found;
 }
 
