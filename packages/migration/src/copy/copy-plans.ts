@@ -5,6 +5,7 @@
 import { quoteTable } from "@skein/mysql";
 import { dmErrors } from "../errors.ts";
 import type { Route } from "../filter/core/router.ts";
+import { rowsIfThere } from "../live/servers.ts";
 import { metaTableOptions, textLiteral, textOf } from "../target/core/meta-tables.ts";
 import type { Target } from "../target/target.ts";
 import { saveAll } from "./copy-store.ts";
@@ -40,9 +41,8 @@ export async function claimPlans<T extends PlannedTable>(
     [`CREATE TABLE IF NOT EXISTS ${name} (${columns}, PRIMARY KEY (id, cp_schema, cp_table)) ${metaTableOptions}`],
     signal,
   );
-  const { rows } = await target.query(`SELECT cp_schema, cp_table, plan FROM ${name} WHERE id = ${id}`, signal);
   const stored = new Map(
-    rows.map(([schema, table, plan]) => [textOf(quoteTable(schema ?? "", table ?? "")), JSON.parse(textOf(plan ?? "")) as Plan]),
+    (await readPlans(target, `id = ${id}`, signal)).map(({ schema, table, plan }) => [quoteTable(schema, table), plan]),
   );
   const statements: string[] = [];
   for (const table of tables) {
@@ -60,6 +60,19 @@ export async function claimPlans<T extends PlannedTable>(
     statements.push(`REPLACE INTO ${name} (id, cp_schema, cp_table, plan) VALUES (${id}, ${values})`);
   }
   await saveAll(target, statements);
+}
+
+/** Of the sources that `condition` selects by `id`. */
+export async function readPlans(target: Target, condition: string, signal: AbortSignal) {
+  const rows = await rowsIfThere(
+    target,
+    `SELECT id, cp_schema, cp_table, plan FROM ${target.metaTable("copy_plan")} WHERE ${condition}`,
+    signal,
+  );
+  return (rows ?? []).map((row) => {
+    const [id = "", schema = "", table = "", plan = ""] = row.map((cell) => textOf(cell ?? ""));
+    return { id, schema, table, plan: JSON.parse(plan) as Plan };
+  });
 }
 
 function planOf({ schema, table, extracted }: Route, where: string): Plan {

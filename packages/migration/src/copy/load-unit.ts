@@ -31,6 +31,7 @@ import { finishFullText } from "./full-text.ts";
 import { type DataFile, type FileLoad, loadFile } from "./load-file.ts";
 import { claimOffsets, createCheckpointTable, type LoadedDump, openLoadedDump, removeOffsets, saveDump, wasLoaded } from "./loaded-dump.ts";
 import { type LoadedTable, prepareLoadedTables } from "./loaded-tables.ts";
+import { checkOtherShards } from "./lost-shards.ts";
 import { openDumpFolder } from "./open-dump-folder.ts";
 import { registerTargets } from "./register-targets.ts";
 import { explainDuplicate, finishTargetTable, linkForeignKeys, targetName } from "./structures.ts";
@@ -226,9 +227,11 @@ class LoadUnit implements Unit {
     await this.#warnOfInexactValues(target, planned, isOwn, signal);
     const byTarget = Map.groupBy(tables.values(), ({ route }) => targetName(route));
     const places = planned.map(({ route, definition }) => ({ route, isFresh: filled.size === 0 && tableKind(definition) === "table" }));
-    await registerTargets(
-      { world: this.#world, config, target, store, subtasks: this.#subtasks ?? (async () => [config]) },
-      places,
+    const run = { world: this.#world, config, target, store, subtasks: this.#subtasks ?? (async () => [config]) };
+    await registerTargets(run, places, signal);
+    await checkOtherShards(
+      run,
+      planned.filter(({ hasRows }) => !hasRows),
       signal,
     );
     const isProtected = async ({ route }: LoadedTable) =>
@@ -282,7 +285,7 @@ class LoadUnit implements Unit {
       const own = this.#files.filter((file) => shards.some(({ schema, table }) => schema === file.schema && table === file.table));
       const written = own.reduce((sum, { writtenRows }) => sum + writtenRows, 0);
       const accountsFor = async (count: number) => count <= written || count <= (await countDumpedRows(folder, own, signal));
-      await warnOfDoubledRows({ world: this.#world, config, target }, route, accountsFor, signal);
+      await warnOfDoubledRows(run, route, accountsFor, signal);
     }
     await this.#warnOfFiles(target, "strays", strays, "is not understood and was not loaded", signal);
     const empty = isOwn ? [] : this.#files.filter(({ sizeBytes }) => sizeBytes === 0).map(({ name }) => name);
@@ -291,7 +294,7 @@ class LoadUnit implements Unit {
       await finishTargetTable(target, definition, route, { isOurs: false, nextNumber }, signal);
       await linkForeignKeys(target, definition, route, signal);
     }
-    await warnOfOtherWriters({ world: this.#world, config, target }, tables.values(), signal);
+    await warnOfOtherWriters(run, tables.values(), signal);
     if (this.#config.mode !== "load&sync")
       this.#differences = [
         ...omitted,

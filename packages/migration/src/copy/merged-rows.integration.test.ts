@@ -1,4 +1,4 @@
-import { mkdtemp, rm } from "node:fs/promises";
+import { mkdtemp, mkdtempDisposable, rm } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { type DatabaseServer, startMariadb } from "@skein/servers";
@@ -101,6 +101,42 @@ test("a copy does not continue into a merged table that has lost the rows of sev
   for (const id of ["a", "b"]) await copy(shard(id));
   await target.sql("TRUNCATE merged.t; UPDATE dm_meta.t_copy_table SET state = 'copying' WHERE cp_table = 't'");
   await expect(copy(shard("a"))).rejects.toMatchObject({ code: 34031 });
+});
+
+test.each(["DROP TABLE merged.t", "TRUNCATE merged.t; ALTER TABLE merged.t ADD note INT"])(
+  "a shard does not begin in a merged table that has lost another's rows by %s",
+  async (remedy) => {
+    await source.sql("ALTER TABLE b.t ADD note INT");
+    await copy(shard("a"));
+    await expect(copy(shard("b"))).rejects.toThrow("add it there, and resume");
+    await target.sql(remedy);
+    await expect(copy(shard("b"))).rejects.toMatchObject({ code: 34031 });
+  },
+);
+
+test("a merged table that a replicating shard may have emptied gives a warning, and one that was always empty gives none", async () => {
+  await copy(shard("a"));
+  await target.sql("TRUNCATE merged.t; CREATE TABLE dm_meta.t_syncer_checkpoint SELECT 'a' id");
+  expect(await copy(shard("b"))).toMatchObject({ load: { warnings: [{ code: 36173, detail: expect.stringContaining("source a had") }] } });
+  await target.sql("DROP DATABASE merged; DROP DATABASE dm_meta");
+  await source.sql("TRUNCATE a.t");
+  await copy(shard("a"));
+  expect(await copy(shard("b"))).toMatchObject({ load: { warnings: [] } });
+});
+
+test("a load warns of a merged table that has lost another shard's rows", async () => {
+  await using folder = await mkdtempDisposable(join(tmpdir(), "skein-dump-"));
+  const load = async (id: string) => {
+    const config = shard(id, { dir: join(folder.path, id) }, { mode: "load" });
+    await using dump = createDumpUnit(world, { ...config, mode: "dump" });
+    await dump.run(never);
+    await using unit = createLoadUnit(world, config, { worker: "w1", subtasks: async () => [shard("a"), shard("b")] });
+    await unit.run(never);
+    return unit.status();
+  };
+  await load("a");
+  await target.sql("DROP TABLE merged.t");
+  expect(await load("b")).toMatchObject({ load: { warnings: [{ code: 36173, detail: expect.stringContaining("source a had") }] } });
 });
 
 test("a unique value that moves within a shard while its copy is interrupted is no collision", async () => {

@@ -7,6 +7,7 @@ import type { CopyRun } from "./copy-run.ts";
 import { type CopyTableRow, saveAll } from "./copy-store.ts";
 import { whereOf } from "./core/extra-args.ts";
 import { takesSequences } from "./core/row-rules.ts";
+import { checkOtherShards } from "./lost-shards.ts";
 import { registerTargets } from "./register-targets.ts";
 import { listTables, type SourceTable } from "./source.ts";
 import { sourceWork } from "./source-link.ts";
@@ -58,6 +59,11 @@ export async function registerTables(
   }
   const places = run.tables.map(({ route, kind, row }) => ({ route, isFresh: kind === "table" && row.state === "waiting" }));
   await registerTargets(run, places, signal);
+  await checkOtherShards(
+    run,
+    run.tables.filter(({ state, rows }) => state.kind !== "finished" && rows === 0),
+    signal,
+  );
   const planned = run.tables.slice(formerCount).map((of) => ({ ...of, of, hasRows: of.rows > 0 }));
   await claimPlans(target, planned, { where: whereOf(run.config), forget: ({ of }, hasMoved) => forgetTable(run, of, hasMoved) }, signal);
   return listed;

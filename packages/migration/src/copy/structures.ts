@@ -168,7 +168,7 @@ export async function prepareTargetTable(
     throw dmErrors.loadRun(
       [],
       new Error(
-        `table ${textOf(name)} in the target has no column ${columns.missing.join(", ")}, which ${definition.schema}.${definition.name} in the source has; add it, or drop the table and resume`,
+        `table ${textOf(name)} in the target has no column ${columns.missing.join(", ")}, which ${definition.schema}.${definition.name} in the source has; add it there, and resume`,
       ),
     );
   }

@@ -1,0 +1,45 @@
+/** A merged table that the user drops or empties for the sake of one source also loses the rows of those that are done with it. */
+import { quoteTable } from "@skein/mysql";
+import { dmErrors } from "../errors.ts";
+import type { Route } from "../filter/core/router.ts";
+import { rowsIfThere } from "../live/servers.ts";
+import { textLiteral } from "../target/core/meta-tables.ts";
+import { storeWarning } from "../target/row-warning-store.ts";
+import type { Target } from "../target/target.ts";
+import { readPlans } from "./copy-plans.ts";
+import type { CopyRun } from "./copy-run.ts";
+import { isFilled } from "./table-place.ts";
+
+/**
+ * Call before the first row goes to these tables. Throws 34031 if one lacks rows that another source has copied. It is only a warning if
+ * that source replicates, and so may have deleted them, or has loaded files, which may have had none.
+ */
+export async function checkOtherShards(
+  run: Pick<CopyRun, "world" | "config" | "target" | "subtasks">,
+  tables: readonly { readonly route: Route }[],
+  signal: AbortSignal,
+): Promise<void> {
+  const { config, target } = run;
+  const places = new Map(tables.map(({ route }) => [quoteTable(route.schema, route.table), route]));
+  const shards = (await readPlans(target, `id <> ${textLiteral(config.sourceId)}`, signal)).filter(({ plan }) => places.has(plan.place));
+  const members = new Set(shards.length === 0 ? [] : (await run.subtasks()).map(({ sourceId }) => sourceId));
+  for (const [place, others] of Map.groupBy(shards, ({ plan }) => plan.place)) {
+    const table = { route: places.get(place) as Route };
+    if (await isFilled(run, table, signal)) continue;
+    for (const { id, schema, table: name } of others.filter((other) => members.has(other.id))) {
+      const own = `id = ${textLiteral(id)} AND cp_schema = ${textLiteral(schema)} AND cp_table = ${textLiteral(name)}`;
+      const hasCopied = await hasRecord(target, "copy_chunk", `${own} AND row_count > 0`, signal);
+      if (!hasCopied && !(await hasRecord(target, "loader_checkpoint", `${own} AND \`offset\` > 0`, signal))) continue;
+      // Its first rows may have arrived just now.
+      if (await isFilled(run, table, signal)) break;
+      if (hasCopied && !(await hasRecord(target, "syncer_checkpoint", `id = ${textLiteral(id)}`, signal)))
+        throw dmErrors.mergedTableEmptied([place]);
+      const reason = `it was empty or missing when source ${config.sourceId} began, although source ${id} had written to it`;
+      await storeWarning(run, `${place} lost ${id}`, dmErrors.rowsInDoubt([place, reason]), signal);
+    }
+  }
+}
+
+async function hasRecord(target: Target, records: string, condition: string, signal: AbortSignal): Promise<boolean> {
+  return ((await rowsIfThere(target, `SELECT 1 FROM ${target.metaTable(records)} WHERE ${condition} LIMIT 1`, signal)) ?? []).length > 0;
+}
