@@ -55,6 +55,14 @@ export async function refuseChangedTables(
       const lost = concernedNames(outline, event.schema).find(({ schema, name }) => matters(foldedKeyOf(schema, name)));
       if (lost !== undefined) throw changedDuringDump(lost, "dropped");
     }
+    if (outline?.what === "drop database") {
+      const dropped = foldedKeyOf(outline.names[0]?.schema ?? event.schema, "");
+      const lost = tables.find(({ schema, table }) => {
+        const key = foldedKeyOf(schema, table);
+        return key.startsWith(dropped) && missed.has(key) && written.has(key);
+      });
+      if (lost !== undefined) throw changedDuringDump({ schema: lost.schema, name: lost.table }, "dropped");
+    }
     if (outline?.what !== "alter table" && outline?.what !== "rename table") continue;
     const changed = concernedNames(outline, event.schema).find(({ schema, name }) => dumped.has(foldedKeyOf(schema, name)));
     if (changed !== undefined && !isRepeatable(event, server)) throw changedDuringDump(changed, "renamed or altered");

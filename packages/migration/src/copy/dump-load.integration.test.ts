@@ -144,13 +144,15 @@ describe.each([
     ["DROP TABLE w.a", "DO 0", null],
     ["INSERT w.a VALUES (1); DROP TABLE w.a", "DO 0", "`w`.`a` was dropped"],
     ["DROP TABLE w.a", "CREATE TABLE w.a (a INT)", "`w`.`a` was dropped"],
+    ["DROP DATABASE w", "DO 0", null],
+    ["INSERT w.a VALUES (1); DROP DATABASE w", "DO 0", "`w`.`a` was dropped"],
   ])("lack a table only if nothing needs it: %s, and after its turn %s", async (before, after, refusal) => {
     await source.sql("CREATE DATABASE w; CREATE TABLE w.a (a INT); CREATE TABLE w.b (a INT)");
     const steps = [before, after];
     const step = async () => void (await source.sql(steps.shift() ?? "DO 0"));
     await using dump = createDumpUnit(world, config({ mode: "dump" }, "-t 1 -T w.a,w.b"), step);
     const outcome = await dump.run(never).then(() => null, String);
-    await source.sql("DROP DATABASE w");
+    await source.sql("DROP DATABASE IF EXISTS w");
     expect(outcome).toEqual(refusal === null ? null : expect.stringContaining(refusal));
   });
 
