@@ -32,7 +32,14 @@ import { emptiedSchemas, overruledEntries, readTables, type Source, unmatchedEnt
 import { switchedCheckRisks } from "./source-programs.ts";
 import { strayTableRisks } from "./stray-tables.ts";
 import { tableRisks } from "./table-risks.ts";
-import { begunTables, earlierCopyRisks, leftoverRisks, outsideChildRisks, writtenTableRisks } from "./target-contents.ts";
+import {
+  begunTables,
+  earlierCopyRisks,
+  leftoverRisks,
+  otherSourcesTables,
+  outsideChildRisks,
+  writtenTableRisks,
+} from "./target-contents.ts";
 
 const warning = ({ message }: { readonly message: string }): CheckProblem => ({ severity: "warn", short_error: message });
 
@@ -94,6 +101,7 @@ export async function structureProblems(
       signal,
     );
     const begun = continues ? await begunTables(source, target, signal) : null;
+    for (const name of continues ? await otherSourcesTables(source, target, signal) : []) continued.add(name);
     const hasCascades = await logsCascades(connection, signal);
     if (replicates && !hasCascades && targetLogsCascades) links.push(...deleteLinks(definitions));
     if (replicates && !hasCascades) problems.push(...(await switchedCheckRisks(connection, definitions, signal)).map(warning));

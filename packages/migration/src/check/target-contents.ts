@@ -217,6 +217,12 @@ export async function begunTables({ subtask }: Source, target: Connection, signa
   return new Set(rows.map(([schema, table]) => quoteTable(schema ?? "", table ?? "")));
 }
 
+/** The target's quoted tables to which the task's other sources have come first. The copy tells whether those still belong to it. */
+export async function otherSourcesTables({ subtask }: Source, target: Connection, signal: AbortSignal): Promise<string[]> {
+  const sql = `SELECT target_schema, target_table FROM ${metaName(subtask, "copy_target")} WHERE id <> ${quoteText(subtask.sourceId)}`;
+  return (await rowsOrNone(target, sql, signal)).map(([schema, table]) => quoteTable(schema ?? "", table ?? ""));
+}
+
 /** The other tasks that write to this one's target. One that names it differently is known by its records there. */
 export async function tasksOfTarget({ name, to }: SubtaskConfig, all: readonly SubtaskConfig[], target: Connection, signal: AbortSignal) {
   const others: SubtaskConfig[] = [];

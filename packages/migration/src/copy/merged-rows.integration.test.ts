@@ -3,6 +3,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { type DatabaseServer, startMariadb } from "@skein/servers";
 import { afterAll, beforeAll, beforeEach, expect, test } from "vitest";
+import { checkTask } from "../check/check-task.ts";
 import { emptyTableFilter, type LoaderConfig, type SubtaskConfig } from "../config/subtask-config.ts";
 import type { UnitStatus } from "../unit.ts";
 import { type CopyUnitOptions, createCopyUnit } from "./copy-unit.ts";
@@ -122,6 +123,12 @@ test("a merged table that a replicating shard may have emptied gives a warning, 
   await source.sql("TRUNCATE a.t");
   await copy(shard("a"));
   expect(await copy(shard("b"))).toMatchObject({ load: { warnings: [] } });
+});
+
+test("the prechecks of a shard that starts later do not take another shard's rows for leftovers", async () => {
+  await copy(shard("a"));
+  const hasLeftovers = async (removesMeta: boolean) => (await checkTask(world, [shard("b")], { removesMeta })).text.includes("26113");
+  expect([await hasLeftovers(false), await hasLeftovers(true)]).toEqual([false, true]);
 });
 
 test("a load warns of a merged table that has lost another shard's rows", async () => {
