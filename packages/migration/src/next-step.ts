@@ -9,7 +9,7 @@ const grant = "Please grant the account the privilege named in the error, then `
 const login =
   "Please check the user and password on the server, then `resume-task`. To change them in the configuration, use `operate-source update` for a source and `update-task` for the target.";
 const startAgain =
-  "The source has purged logs that the task still needs, so it cannot resume from here. Copy again: `stop-task`, then `start-task --remove-meta`; rows that the source has deleted meanwhile must be removed from the target first.";
+  "The source has purged logs that the task still needs, so it cannot resume from here. Copy again: `stop-task`, empty the task's tables in the target, then `start-task --remove-meta`.";
 
 const otherColumn =
   "The target does not take this generated column. Please create the table there yourself with a plain column instead, which gets the source's values, then `resume-task`; for an ALTER, use `binlog replace`.";
@@ -20,7 +20,7 @@ const otherType =
 const tableSteps: ReadonlyMap<number, string> = new Map([
   [
     1115,
-    "The target lacks this charset. Please convert the table or database to utf8mb4 in the source, or leave it out of the task, and start again with `--remove-meta`.",
+    "The target lacks this charset. Please convert the table or database to utf8mb4 in the source, or leave it out of the task. Then empty the task's tables in the target, and start again with `--remove-meta`.",
   ],
   [
     1416,

@@ -38,6 +38,8 @@ export async function refuseLostDigits(run: CopyRun, table: CopyTable, connectio
   if (table.row.high !== null || table.rows === 0) throw stop("and resume");
   await storeWarning(run, `${name} narrow`, dmErrors.rowsInDoubt([name, `they were copied while ${cause}`]), signal);
   throw stop(
-    run.config.mode === "full" ? "empty the table, and start the task with --remove-meta" : "resume, and repair the rows that were copied",
+    run.config.mode === "full"
+      ? "empty the task's tables in the target, and start the task with --remove-meta"
+      : "resume, and repair the rows that were copied",
   );
 }

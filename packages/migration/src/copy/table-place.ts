@@ -151,7 +151,7 @@ export async function clearTable(run: CopyRun, table: CopyTable, signal: AbortSi
     throw dmErrors.loadRun(
       [],
       new Error(
-        `${schema}.${name} has to be copied again, but its rows in ${route.schema}.${route.table} cannot be distinguished from those of other tables; empty that table and start the task with --remove-meta`,
+        `${schema}.${name} has to be copied again, but its rows in ${route.schema}.${route.table} cannot be distinguished from those of other tables; empty the task's tables in the target, and start the task with --remove-meta`,
       ),
     );
   }

@@ -16,13 +16,13 @@ export const shardErrors = {
     36141,
     (shard: string, column: string, target: string) =>
       `shard ${shard} has rows with column ${column}, which has already been dropped or renamed in ${target}`,
-    "Please stop the task, empty the target table, and start the task with --remove-meta once all shards have the same structure.",
+    "Please stop the task, empty all its tables in the target, and start the task with --remove-meta once all shards have the same structure.",
     { needsResume: false, mayHeal: false },
   ),
   shardNumbers: syncUnit(
     36142,
     (shard: string, target: string) => `cannot add an AUTO_INCREMENT column to shard ${shard}: ${target} would number its rows differently`,
-    "Please stop the task, drop the target table, and start the task with --remove-meta once all shards have the column.",
+    "Please stop the task, drop all its tables in the target, and start the task with --remove-meta once all shards have the column.",
     { needsResume: false, mayHeal: false },
   ),
   shardsHeld: syncUnit(
@@ -34,14 +34,14 @@ export const shardErrors = {
   shardKeysCollide: syncUnit(
     36144,
     (target: string, problem: string) => `merged table ${target} can keep only one row per key: ${problem}`,
-    "Please make the shards' keys distinct, or create the target table with a key that includes a column from `extract-source` or `extract-table`. Then empty the target table and start again with `start-task --remove-meta`; resuming is not enough. To keep just one of the rows, set `on-duplicate-logical: replace`.",
+    "Please make the shards' keys distinct, or create the target table with a key that includes a column from `extract-source` or `extract-table`. Then empty all the task's tables in the target and start again with `start-task --remove-meta`; resuming is not enough. To keep just one of the rows, set `on-duplicate-logical: replace`.",
     { needsResume: false, mayHeal: false },
   ),
   shardRowsFolded: syncUnit(
     36153,
     (target: string, shards: string) =>
       `${shards} have rows with the same key, which are one row in ${target}: a change or a delete in one shard takes the other's row too`,
-    "If those rows never change, or change in all shards alike, use `validation clear-warnings`. Otherwise please create the target table with a key that includes a column from `extract-source`, `extract-schema` or `extract-table`, and start again with `--remove-meta`.",
+    "If those rows never change, or change in all shards alike, use `validation clear-warnings`. Otherwise please create the target table with a key that includes a column from `extract-source`, `extract-schema` or `extract-table`, empty the task's other tables, and start again with `--remove-meta`.",
     { level: "medium" },
   ),
   shardTimes: syncUnit(

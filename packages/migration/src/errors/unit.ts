@@ -167,7 +167,7 @@ export const unitErrors = {
   copiedRowsDiffer: loadUnit(
     34035,
     (table: string, count: number, first: string) => `copied rows of ${table} differ in the target (${count} found), such as ${first}`,
-    "Please create the table in the target with columns and keys that keep these values, and copy again with `--remove-meta`. If the tables are meant to differ, set `compare-rows: false`.",
+    "Please create the table in the target with columns and keys that keep these values, empty the task's other tables, and copy again with `--remove-meta`. If the tables are meant to differ, set `compare-rows: false`.",
     { level: "medium" },
   ),
   surplusRows: loadUnit(
@@ -317,7 +317,7 @@ export const unitErrors = {
     36186,
     (gtids: string) =>
       `the source has the transactions ${gtids} only in gtid_purged, as after importing a dump, so the task cannot get them and is never synced`,
-    "If they changed migrated tables, please copy again with `--remove-meta`. Otherwise continue with `enable-gtid: false`.",
+    "If they changed migrated tables, please empty the task's tables in the target, and copy again with `--remove-meta`. Otherwise continue with `enable-gtid: false`.",
     { level: "medium" },
   ),
   receivedUnlogged: syncUnit(

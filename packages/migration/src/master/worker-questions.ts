@@ -15,7 +15,7 @@ const doubtedPauseMs = 250;
 
 const finishedText =
   "the subtask has finished, so nothing is left to run; to go past an `--until`, run `update-task` with a later one or `--until none`; " +
-  "to copy again, `stop-task`, then `start-task --remove-meta`";
+  "to copy again, `stop-task`, empty its tables in the target, then `start-task --remove-meta`";
 
 export type WorkerQuestions = ReturnType<typeof createWorkerQuestions>;
 

@@ -301,7 +301,7 @@ export class ShardDdl {
     if (!tables.isWanted(to.schema, to.table) || tableName(shards.targetOf(to)) !== target) return;
     const problem = `${tableName(from)} was renamed during the copy, so ${target} may have its rows from before and from after that`;
     const remedy =
-      "if it has a key, use `binlog skip` and then `validation repair --all-rows`; otherwise empty it, and start the task with --remove-meta";
+      "if it has a key, use `binlog skip` and then `validation repair --all-rows`; otherwise empty the task's tables in the target, and start the task with --remove-meta";
     throw dmErrors.ddlJob([excerpt(this.#logged.event.sql)], new Error(`${problem}; ${remedy}`));
   }
 
