@@ -8,7 +8,7 @@ const makeRoom =
 const grant = "Please grant the account the privilege named in the error, then `resume-task`. `check-task` lists the missing privileges.";
 const login =
   "Please check the user and password on the server, then `resume-task`. To change them in the configuration, use `operate-source update` for a source and `update-task` for the target.";
-const startAgain =
+export const startAgain =
   "The source has purged logs that the task still needs, so it cannot resume from here. Copy again: `stop-task`, empty the task's tables in the target, then `start-task --remove-meta`.";
 
 const otherColumn =

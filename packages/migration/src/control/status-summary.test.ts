@@ -1,4 +1,5 @@
 import { expect, test } from "vitest";
+import { startAgain } from "../next-step.ts";
 import type { QueryStatusListMessage, SubTaskStatusMessage } from "../wire/messages.ts";
 import { whyText } from "./status-summary.ts";
 
@@ -49,6 +50,11 @@ test.each([
 ])("the steps after error %i end with %s", (ErrCode, last) => {
   const errors = [{ ErrCode, ErrClass: "", ErrScope: "", ErrLevel: "", Message: "", RawCause: "", Workaround: "advice" }];
   expect(linesOf({ stage: "Paused", result: { isCanceled: false, errors } }).at(-1)).toBe(last);
+});
+
+test("a task whose binlog was purged is not told to resume", () => {
+  const errors = [{ ErrCode: 36069, ErrClass: "", ErrScope: "", ErrLevel: "", Message: "", RawCause: "", Workaround: startAgain }];
+  expect(linesOf({ stage: "Paused", result: { isCanceled: false, errors } }).at(-1)).toBe(`next: ${startAgain}`);
 });
 
 test("validation errors count until they are ignored or resolved", () => {

@@ -1,5 +1,6 @@
 /** The short status of all tasks, and the status in words. Pure. */
 import { handlingOf } from "../errors.ts";
+import { startAgain } from "../next-step.ts";
 import type { QueryStatusListMessage, QueryStatusMessage, RelayStatusMessage, SubTaskStatusMessage } from "../wire/messages.ts";
 
 export interface StatusSummary {
@@ -115,7 +116,8 @@ function subtaskLines(subtask: SubTaskStatusMessage, isRelayBlocked: boolean): s
   if (subtask.msg !== undefined && subtask.msg !== "") lines.push(`    ${subtask.msg}`);
   if (subtask.stage === "Paused") {
     if (errors.length === 0) lines.push("    blocked: it was paused", `    next: dmctl resume-task ${subtask.name}`);
-    else if (errors.every(({ ErrCode }) => handlingOf(ErrCode).needsResume)) lines.push(`    then: dmctl resume-task ${subtask.name}`);
+    else if (errors.every(({ ErrCode, Workaround }) => handlingOf(ErrCode).needsResume && Workaround !== startAgain))
+      lines.push(`    then: dmctl resume-task ${subtask.name}`);
   } else if (errors.length === 0 && blockers.length === 0) lines.push(...unblockedLines(subtask, isRelayBlocked));
   return lines;
 }
