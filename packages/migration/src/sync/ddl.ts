@@ -199,7 +199,7 @@ export class DdlHandler {
     const instead = told.find(({ kind }) => kind !== "inject");
     if (instead?.kind === "skip") {
       log.info("statement is skipped on request", { position: start.offset, file: start.file });
-      await warnOfSkippedRows(this.#options, logged, signal);
+      warnOfSkippedRows(this.#options, logged);
       outcomes.push(await this.#rebuilt.skip(logged.tryStatements() ?? [], event, signal));
     } else if (instead !== undefined) outcomes.push(await carryOut(instead));
     else outcomes.push(await this.#statement(logged, sharded, signal));

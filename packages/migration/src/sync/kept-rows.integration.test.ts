@@ -170,17 +170,21 @@ test("a shard that was taken out of the task keeps its rows when another is trun
   expect(await other.sql("SELECT id FROM d.t")).toHaveLength(2);
 });
 
-test("`binlog skip` of a change that was logged as a statement leaves a warning", async () => {
-  const config = await prepare(mariadb, other, { copied: "CREATE TABLE t (k INT PRIMARY KEY); INSERT t VALUES (1)", logged: "DO 0" });
-  const running = start(config);
-  try {
-    await synced(running, config);
-    const [end] = await mariadb.sql("SHOW MASTER STATUS");
-    await running.unit.handleError({ op: "Skip", binlogPos: `${end?.["File"]}:${end?.["Position"]}`, sqls: [] });
-    await mariadb.sql("SET binlog_format = STATEMENT; DELETE FROM d.t");
-    await synced(running, config);
-    expect(await comparedWarnings(running)).toMatchObject([{ code: 36173, detail: expect.stringContaining("`binlog skip`") }]);
-  } finally {
-    await running.kill();
-  }
-});
+test.each(["DELETE FROM d.t", "DELETE a FROM t a", "DELETE FROM v"])(
+  "`binlog skip` of %s, logged as a statement, leaves a warning",
+  async (sql) => {
+    const copied = "CREATE TABLE t (k INT PRIMARY KEY); INSERT t VALUES (1); CREATE VIEW v AS SELECT * FROM t";
+    const config = await prepare(mariadb, other, { copied, logged: "DO 0" });
+    const running = start(config);
+    try {
+      await synced(running, config);
+      const [end] = await mariadb.sql("SHOW MASTER STATUS");
+      await running.unit.handleError({ op: "Skip", binlogPos: `${end?.["File"]}:${end?.["Position"]}`, sqls: [] });
+      await mariadb.sql(`USE d; SET binlog_format = STATEMENT; ${sql}`);
+      await synced(running, config);
+      expect(await comparedWarnings(running)).toMatchObject([{ code: 36173, detail: expect.stringContaining(`has left out ${sql}`) }]);
+    } finally {
+      await running.kill();
+    }
+  },
+);

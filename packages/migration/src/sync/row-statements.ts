@@ -17,41 +17,18 @@ export async function refuseRowStatement(
   outline: StatementOutline,
   signal: AbortSignal,
 ): Promise<void> {
-  const { eventFilter } = options;
+  const { eventFilter, definitions, lowerCaseTableNames } = options;
   const { event } = logged;
-  const named = namesIn(options, logged, outline);
+  const body = event.sql.slice(outline.variables.length === 0 ? 0 : outline.bodyStart);
+  const named = mentionedNames(lowerCaseTableNames === 1 ? lowerName(body) : body, event.schema, dialectOf(options, logged));
   if (isSystemSchema(event.schema) && !(await mentionsMigrated(options, named, signal))) return;
   const { schema, name } = named.find(({ isSubject }) => isSubject) ?? { schema: event.schema, name: "" };
   if (!eventFilter.ignoresText(schema, name, event.sql)) throw dmErrors.statementInBinlog([excerpt(event.sql)]);
   // A pattern that is meant for schema changes may match a word in a value.
-  await warnOfLostChange(options, schema, name, "a filter's `sql-pattern` has ignored", signal);
-}
-
-/** For any statement that an operator skips. Nothing else would tell that the target lacks its rows. */
-export async function warnOfSkippedRows(options: DdlHandlerOptions, logged: LoggedDdl, signal: AbortSignal): Promise<void> {
-  const { outline } = logged;
-  if (outline === null || treatmentOf(outline).kind !== "refuse") return;
-  const subject = namesIn(options, logged, outline).find(({ isSubject }) => isSubject);
-  if (subject !== undefined) await warnOfLostChange(options, subject.schema, subject.name, "`binlog skip` has left out", signal);
-}
-
-async function warnOfLostChange(
-  options: DdlHandlerOptions,
-  schema: string,
-  name: string,
-  cause: string,
-  signal: AbortSignal,
-): Promise<void> {
-  if (options.eventFilter.ignoresAllRows(schema, name) || !(await isInTarget(options, schema, name, signal))) return;
+  if (eventFilter.ignoresAllRows(schema, name) || !(await isInTarget(options, schema, name, signal))) return;
   const table = quoteTable(schema, name);
-  const reason = `${cause} a change of its rows that was logged as a statement`;
-  options.definitions.warn(`${table} statement`, () => dmErrors.rowsInDoubt([table, reason]));
-}
-
-function namesIn(options: DdlHandlerOptions, logged: LoggedDdl, outline: StatementOutline): MentionedName[] {
-  const { sql, schema } = logged.event;
-  const body = sql.slice(outline.variables.length === 0 ? 0 : outline.bodyStart);
-  return mentionedNames(options.lowerCaseTableNames === 1 ? lowerName(body) : body, schema, dialectOf(options, logged));
+  const reason = "a filter's `sql-pattern` has ignored a change of its rows that was logged as a statement";
+  definitions.warn(`${table} statement`, () => dmErrors.rowsInDoubt([table, reason]));
 }
 
 /** MariaDB lets a function write to other tables while it fills a new temporary table, and logs only the statement that calls it. */
@@ -64,6 +41,13 @@ export async function refuseWritingQuery(
   const called = options.flavor === "mariadb" ? calledNames(logged.event.sql, dialectOf(options, logged)) : [];
   if (called.length > 0 && (await hasWritingFunction(await options.source(), called, signal)))
     await refuseRowStatement(options, logged, outline, signal);
+}
+
+/** For any statement that an operator skips. Through joins, views, triggers and functions, it may have changed any table. */
+export function warnOfSkippedRows({ definitions }: DdlHandlerOptions, { outline, event }: LoggedDdl): void {
+  if (outline === null || (treatmentOf(outline).kind !== "refuse" && !outline.hasQuery)) return;
+  const reason = `\`binlog skip\` has left out ${excerpt(event.sql)}`;
+  definitions.warn(reason, () => dmErrors.rowsInDoubt(["any table that a skipped statement changes", reason]));
 }
 
 const dialectOf = ({ flavor, sourceVersion }: DdlHandlerOptions, { sqlMode }: LoggedDdl) => ({ flavor, version: sourceVersion, sqlMode });
