@@ -14,10 +14,13 @@ import { tableName } from "../shard/core/group.ts";
 import type { NameFolding } from "../sync/server-defaults.ts";
 import { keysFromOutside, readForeignKeys } from "../target/foreign-keys.ts";
 import { cutoverKey, warningQuery } from "../target/row-warning-store.ts";
+import { refusalIn } from "../target/target-errors.ts";
 import { otherServerMsMax } from "./same-server.ts";
 import type { Source } from "./source-facts.ts";
 
 type Server = Pick<Connection, "query">;
+
+export type WrittenTableRisks = Readonly<Record<"sameTables" | "programs", CodedError[]>>;
 
 /**
  * Triggers on the tables that a task writes, events in their schemas, and names among those that mean one table in the target.
@@ -29,7 +32,7 @@ export async function writtenTableRisks(
   fold: NameFolding,
   signal: AbortSignal,
   decode = (text: string) => text,
-): Promise<{ readonly sameTables: CodedError[]; readonly programs: CodedError[] }> {
+): Promise<WrittenTableRisks> {
   const spellings = Map.groupBy(tables, fold);
   const sameTables = [...spellings.values()].flatMap((names) => (names.length > 1 ? dmErrors.sameTargetTable([names.toSorted()]) : []));
   const sql = "SELECT EVENT_OBJECT_SCHEMA, EVENT_OBJECT_TABLE, TRIGGER_NAME FROM information_schema.TRIGGERS";
@@ -318,7 +321,7 @@ async function rowsOrNone(target: Server, sql: string, signal: AbortSignal) {
   try {
     return (await target.query(sql, signal)).rows;
   } catch (error) {
-    if (error instanceof MysqlServerError) return [];
+    if (refusalIn(error) !== null) return [];
     throw error;
   }
 }

@@ -76,7 +76,11 @@ test.each([false, true])("a table without key and transactions is counted; a sur
   expect(copy.status()).toMatchObject({ load: { warnings: hasSurplus ? [{ code: 34036 }] : [] } });
 });
 
-test.each(["before", "during"])("a trigger that the target has only %s a full task's rows is reported at its end", async (when) => {
+test.each([
+  ["before", "full"],
+  ["during", "full"],
+  ["before", "all"],
+] as const)("a trigger that the target has only %s the copy of its rows is reported in mode %s", async (when, mode) => {
   const create = "CREATE TABLE t (id INT PRIMARY KEY) CHARSET latin1";
   const trigger = "CREATE TRIGGER IF NOT EXISTS d.g BEFORE INSERT ON d.t FOR EACH ROW SET @a = 1";
   await fill(`${create}; INSERT t VALUES (1)`, when === "before" ? `${create}; ${trigger}` : create);
@@ -85,7 +89,7 @@ test.each(["before", "during"])("a trigger that the target has only %s a full ta
   const pace = async () => {
     if (++calls > 1) await target.sql(when === "before" ? "DROP TRIGGER IF EXISTS d.g" : trigger);
   };
-  await using copy = createCopyUnit(world, testSubtask(source, target, { mode: "full" }), { worker: "w", pace });
+  await using copy = createCopyUnit(world, testSubtask(source, target, { mode }), { worker: "w", pace });
   await copy.run(never);
   expect(copy.status()).toMatchObject({ load: { warnings: [{ code: 26112 }] } });
 });

@@ -1,7 +1,4 @@
-/**
- * What the prechecks say of the target, for tasks that do not replicate. The target may have changed since, and the prechecks know only the
- * source's tables, not those of a dump.
- */
+/** What the prechecks say of the target. It may have changed since, and they know only the source's tables, not those of a dump. */
 import type { CodedError } from "@skein/base";
 import { quoteTable, type ServerFlavor } from "@skein/mysql";
 import { collationRisks, collationsOf } from "../check/core/collation-risks.ts";
@@ -22,11 +19,12 @@ type Run = Pick<CopyRun, "world" | "config" | "target">;
 /** Triggers, events, and names that mean one table. Stored, since dropping a trigger does not undo what it has written. */
 export async function warnOfOtherWriters(run: Run, tables: Iterable<{ readonly route: Route }>, signal: AbortSignal): Promise<void> {
   const { config, target } = run;
-  if (config.mode !== "full" && config.mode !== "load") return;
   const written = new Set([...tables].map(({ route }) => quoteTable(route.schema, route.table)));
   const fold = nameFolding(await readServerDefaults(target, signal));
   const { sameTables, programs } = await writtenTableRisks(target, written, fold, signal, textOf);
-  for (const risk of [...sameTables, ...programs]) await storeWarning(run, risk.detail, risk, signal);
+  // Replication reports the names for as long as they clash.
+  const isLast = config.mode === "full" || config.mode === "load";
+  for (const risk of [...(isLast ? sameTables : []), ...programs]) await storeWarning(run, risk.detail, risk, signal);
 }
 
 /** The collations, storage options and database defaults of a dump that the target does not have. */

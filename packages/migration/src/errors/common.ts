@@ -112,7 +112,7 @@ export const commonErrors = {
   definitionDiffers: check(
     26107,
     (table: string, differences: readonly string[]) => `the definition of ${table} differs in the target: ${differences.join("; ")}`,
-    "Unless that is intended, please pause the task, alter the table in the target, and resume. If a cascading foreign key was missing, also run `validation repair --all-rows`.",
+    "Unless that is intended, please pause the task, alter the table in the target, and resume. If the difference may have changed rows, as another type or a missing cascading foreign key can, also run `validation repair --all-rows`.",
   ),
   charsetDependentColumn: check(
     26108,
@@ -259,13 +259,13 @@ export const commonErrors = {
   targetTrigger: check(
     26112,
     (trigger: string, table: string) =>
-      `the target's trigger ${trigger} on ${table} will run for every migrated row, and may change it or repeat its work`,
-    "Please drop the trigger, and create it again when you switch over.",
+      `the target's trigger ${trigger} on ${table} runs for every row that is migrated while it exists, and may change it or repeat its work`,
+    "Please drop the trigger, and create it again when you switch over. If the task has run, also use `validation repair --all-rows`, or copy again.",
   ),
   targetEvent: check(
     26137,
-    (event: string) => `the target's event ${event} is enabled, and may change migrated rows or repeat the work of the source's`,
-    "Please run `ALTER EVENT … DISABLE` in the target, and enable it again when you switch over.",
+    (event: string) => `the target's event ${event} may change migrated rows, or repeat the work of the source's, while it is enabled`,
+    "Please run `ALTER EVENT … DISABLE` in the target, and enable it again when you switch over. If the task has run, also use `validation repair --all-rows`, or copy again.",
   ),
   targetNotEmpty: check(
     26113,

@@ -87,6 +87,21 @@ test("a trigger that the target gets while the task runs is a warning", async ()
   }
 });
 
+test("the warning of a trigger outlasts the trigger and a restart", async () => {
+  const config = await prepare(source, target, { copied: "CREATE TABLE t (a INT PRIMARY KEY)", logged: "DO 0" });
+  const first = start(config);
+  try {
+    await synced(first, config);
+    await target.sql("CREATE TRIGGER d.twice BEFORE INSERT ON d.t FOR EACH ROW SET NEW.a = NEW.a * 2");
+    const stored = () => target.sql(`SELECT 1 FROM dm_meta.${config.name}_row_warning`).catch(() => []);
+    await expect.poll(stored, { timeout: 30_000 }).toHaveLength(1);
+  } finally {
+    await first.kill();
+  }
+  await target.sql("DROP TRIGGER d.twice");
+  expect(await doubtsOf(config)).toMatchObject([{ code: 26112 }]);
+});
+
 test("an event that may run in a migrated schema of the target is a warning", async () => {
   const prepared = `CREATE EVENT nightly ON SCHEDULE EVERY 1 DAY DO DO 0; CREATE EVENT resting ON SCHEDULE EVERY 1 DAY DISABLE DO DO 0;
     SET GLOBAL event_scheduler = ON`;

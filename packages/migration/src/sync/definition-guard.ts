@@ -22,7 +22,7 @@ import { missedCascadeRisks } from "../check/core/missed-cascades.ts";
 import { memberRisks } from "../check/core/value-risks.ts";
 import { readRoutedSchemas, schemaRisks } from "../check/schema-defaults.ts";
 import { type Migration, tableRisks } from "../check/table-risks.ts";
-import { writtenTableRisks } from "../check/target-contents.ts";
+import { type WrittenTableRisks, writtenTableRisks } from "../check/target-contents.ts";
 import { compareDefinition, type Shown, showTable, type TargetNames } from "../compare/definitions.ts";
 import { tableKind, takesSequences } from "../copy/core/row-rules.ts";
 import { listTables, logsCascades } from "../copy/source.ts";
@@ -145,10 +145,7 @@ export class DefinitionGuard {
     this.#replication = replication;
     await using beside = new TaskGroup(signal);
     const { target, foldName } = replication;
-    const report = (warnings: readonly CodedError[]) => {
-      this.#logNew(this.#targetWarnings, warnings);
-      this.#targetWarnings = warnings;
-    };
+    const report = (risks: WrittenTableRisks) => this.#noteTarget(risks);
     const written = () => this.#writtenTables(replication);
     beside.spawn((own) => watchTarget({ clock: this.#world.clock, log: this.#log, target, foldName, written, report }, own));
     return await this.#watchDefinitions(replication, beside.signal);
@@ -163,8 +160,14 @@ export class DefinitionGuard {
     do await this.#round(replication, false, [], signal);
     while (this.#nextMarked().size > 0);
     await using target = await this.#connect("target", signal);
-    const { sameTables, programs } = await writtenTableRisks(target, this.#writtenTables(replication), foldName, signal, textOf);
-    this.#targetWarnings = [...sameTables, ...programs];
+    this.#noteTarget(await writtenTableRisks(target, this.#writtenTables(replication), foldName, signal, textOf));
+  }
+
+  /** Dropping a trigger or an event does not undo what it has written, so its warning is stored. */
+  #noteTarget({ sameTables, programs }: WrittenTableRisks): void {
+    this.#logNew(this.#targetWarnings, sameTables);
+    this.#targetWarnings = sameTables;
+    for (const risk of programs) if (this.#rowWarnings.get(risk.detail) === null) this.warn(risk.detail, () => risk);
   }
 
   /** The quoted names of the target's tables that replication writes. */

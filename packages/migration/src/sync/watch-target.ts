@@ -1,6 +1,5 @@
 /** Looks for triggers and events in the target, and for another server at its address. They do harm also while replication is behind. */
-import type { CodedError } from "@skein/base";
-import { writtenTableRisks } from "../check/target-contents.ts";
+import { type WrittenTableRisks, writtenTableRisks } from "../check/target-contents.ts";
 import { textOf } from "../target/core/meta-tables.ts";
 import type { Target } from "../target/target.ts";
 import { type Looker, lookRegularly } from "./look-regularly.ts";
@@ -12,7 +11,7 @@ export interface TargetWatch extends Looker {
   /** Quoted names. */
   readonly written: () => ReadonlySet<string>;
   /** Gets all present warnings after each look. */
-  readonly report: (warnings: readonly CodedError[]) => void;
+  readonly report: (risks: WrittenTableRisks) => void;
 }
 
 /** Listing triggers makes MariaDB look at every table it has, so this may take a hundredth of the time. */
@@ -22,8 +21,7 @@ export function watchTarget(watch: TargetWatch, signal: AbortSignal): Promise<ne
   const { target, foldName, written, report } = watch;
   const look = async () => {
     await target.confirmAddress(signal);
-    const { sameTables, programs } = await writtenTableRisks(target, written(), foldName, signal, textOf);
-    report([...sameTables, ...programs]);
+    report(await writtenTableRisks(target, written(), foldName, signal, textOf));
   };
   return lookRegularly(watch, rhythm, look, signal);
 }
