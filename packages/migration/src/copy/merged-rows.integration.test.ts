@@ -5,6 +5,7 @@ import { type DatabaseServer, startMariadb } from "@skein/servers";
 import { afterAll, beforeAll, beforeEach, expect, test } from "vitest";
 import { checkTask } from "../check/check-task.ts";
 import { emptyTableFilter, type LoaderConfig, type SubtaskConfig } from "../config/subtask-config.ts";
+import { addedIdPrefix } from "../live/saved-scopes.ts";
 import type { UnitStatus } from "../unit.ts";
 import { type CopyUnitOptions, createCopyUnit } from "./copy-unit.ts";
 import { createDumpUnit } from "./dump-unit.ts";
@@ -123,6 +124,15 @@ test("a merged table that a replicating shard may have emptied gives a warning, 
   await source.sql("TRUNCATE a.t");
   await copy(shard("a"));
   expect(await copy(shard("b"))).toMatchObject({ load: { warnings: [] } });
+});
+
+test("a table that is added again to its own source has not lost another's rows", async () => {
+  await copy(shard("a"));
+  await target.sql("TRUNCATE merged.t; CREATE TABLE dm_meta.t_syncer_checkpoint SELECT 'a' id");
+  const added = (id: string) => copy({ ...shard(id), sourceId: `${addedIdPrefix(shard("a"))}${id}` });
+  expect(await added("a")).toMatchObject({ load: { warnings: [] } });
+  await target.sql("TRUNCATE merged.t");
+  expect(await added("b")).toMatchObject({ load: { warnings: [{ code: 36173 }] } });
 });
 
 test("the prechecks of a shard that starts later do not take another shard's rows for leftovers", async () => {
