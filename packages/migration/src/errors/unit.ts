@@ -484,7 +484,7 @@ export const unitErrors = {
   rowsInDoubt: syncUnit(
     36173,
     (table: string, reason: string) => `rows of ${table} may differ in the target: ${reason}`,
-    "Please run `validation repair --all-rows` for the table.",
+    "Please run `validation repair --all-rows` for the table. A `full` or `load` task cannot do that: compare the rows yourself, or copy again.",
     { level: "medium" },
   ),
   comparedRowsDiffer: syncUnit(
