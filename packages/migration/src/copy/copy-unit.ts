@@ -40,7 +40,7 @@ import { readRowCondition } from "./row-condition.ts";
 import { replacesDuplicates } from "./row-writer.ts";
 import { sampleWarnings } from "./sampled-rows.ts";
 import { openSnapshots, planSnapshots, type SnapshotPlan } from "./snapshot-tables.ts";
-import { isUnlogged, lowWatermark, type SourceTable } from "./source.ts";
+import { countMoves, isUnlogged, lowWatermark, type SourceTable } from "./source.ts";
 import { type Admission, SourceLink, type SourceReader, sourceWork } from "./source-link.ts";
 import { linkForeignKeys } from "./structures.ts";
 import { tableDifferences } from "./table-differences.ts";
@@ -87,6 +87,8 @@ class CopyUnit implements Unit {
   readonly #statements = new PreparedStatements();
   #target: Target | null = null;
   #begin: Position | null = null;
+  /** Null if the copy began in an earlier run. */
+  #movesBeforeBegin: string | null = null;
   #landmark: Landmark | undefined;
   #warnings: readonly CodedError[] = [];
   #stopping = false;
@@ -259,8 +261,10 @@ class CopyUnit implements Unit {
       if (config.mode !== "full") refuseUnlogged(this.#begin as Position, this.#tables);
       if (round === 0) await forgetEmptiedTables(run, signal);
       for (const table of this.#tables) if (table.outdated === table.row.definition) await copyAgain(run, table, signal);
-      if (end !== null && config.mode !== "full")
-        await parkReplacedTables(run, { connection: await control.get(), begin: this.#begin ?? end, filter }, signal);
+      if (end !== null && config.mode !== "full") {
+        const since = { begin: this.#begin ?? end, movesBefore: this.#movesBeforeBegin };
+        await parkReplacedTables(run, { connection: await control.get(), ...since, filter }, signal);
+      }
       const snapshots = await planSnapshots(run, await control.get(), asked.consistency, signal);
       if (end !== null && this.#tables.every(({ state }) => state.kind === "finished")) {
         for (const table of this.#tables) {
@@ -336,6 +340,7 @@ class CopyUnit implements Unit {
       this.#begin = begin.low;
       return;
     }
+    this.#movesBeforeBegin = await sourceWork(() => countMoves(connection, signal), signal);
     const low = await sourceWork(() => lowWatermark(this.#world, connection, signal), signal);
     if (this.#config.mode !== "full" && isUnlogged(low)) throw dmErrors.emptyMasterStatus([]);
     this.#begin = low;

@@ -88,7 +88,8 @@ describe.each([
       "ALTER TABLE z DROP v; ALTER TABLE z RENAME COLUMN w TO v; ALTER TABLE z ADD w INT",
     ])("no row is lost to %s", (change) =>
       migrateChunks(async () => {
-        await source.sql(`USE d; ${change}`);
+        // As if the tables were older than the copy.
+        await source.sql(`USE d; SET timestamp = UNIX_TIMESTAMP() + 10; ${change}`);
         if (way === "is interrupted") throw new Error("interrupted");
       }),
     );

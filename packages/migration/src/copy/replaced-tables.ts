@@ -1,5 +1,5 @@
 /**
- * Log rotation gives the name of a copied table to a new one (`RENAME TABLE u TO u_old, n TO u`). Replication cannot follow that during the
+ * Log rotation gives the name of a copied table to another (`RENAME TABLE u TO u_old, n TO u`). Replication cannot follow that during the
  * copy, since it has no rows of `n`. So `u` is copied again. A rename that is missed here stops replication with 36061.
  * The same goes for `CREATE TABLE u LIKE u_old`, whose pattern the target lacks, or has as it was later.
  */
@@ -18,19 +18,24 @@ import { readLoggingServer } from "../sync/server-defaults.ts";
 import { isSignedCreate, isToolTrigger } from "../sync/tool-runs.ts";
 import { textOf } from "../target/core/meta-tables.ts";
 import { type CopyRun, type CopyTable, isMerged, restartsMax } from "./copy-run.ts";
+import { countMoves } from "./source.ts";
 import { copyAgain } from "./table-place.ts";
 
+interface CopiedSource {
+  readonly connection: Connection;
+  readonly begin: Position;
+  /** From `countMoves` before `begin`, or null if that is unknown. */
+  readonly movesBefore: string | null;
+  readonly filter: TableFilter;
+}
+
 /** Parks the finished tables that were replaced since `begin`. Every table is parked or finished before. */
-export async function parkReplacedTables(
-  run: CopyRun,
-  source: { readonly connection: Connection; readonly begin: Position; readonly filter: TableFilter },
-  signal: AbortSignal,
-): Promise<void> {
+export async function parkReplacedTables(run: CopyRun, source: CopiedSource, signal: AbortSignal): Promise<void> {
   const { config, world } = run;
   const replaced = new Set<CopyTable>();
   const eventFilter = createEventFilter(config.filters, config);
   try {
-    for await (const { from, to, end, sql, isLike } of loggedReplacements(run, source.connection, source.begin, signal)) {
+    for await (const { from, to, end, sql, isLike } of loggedReplacements(run, source, signal)) {
       if (!source.filter.tableAllowed(from.schema, from.name)) continue;
       // A filter that keeps the table from being renamed is to keep its rows. Replication stops at the statement.
       if (eventFilter.decide({ schema: to.schema, table: to.name, eventType: "rename table", sql }) !== "do") continue;
@@ -48,13 +53,13 @@ export async function parkReplacedTables(
     if (table.restarts < restartsMax && !(await isMerged(run, table, signal))) await copyAgain(run, table, signal);
 }
 
-/** The binlog of a long copy is large, so it is read only if a table has come or gone since its first event. */
-async function* loggedReplacements(run: CopyRun, connection: Connection, begin: Position, signal: AbortSignal) {
+/** The binlog of a long copy is large, so it is read only if a table may have come, gone or been renamed since its first event. */
+async function* loggedReplacements(run: CopyRun, { connection, begin, movesBefore }: CopiedSource, signal: AbortSignal) {
   const history = new LogHistory(run.world, endpointOf(run.config.from), async () => connection);
   const { onlineDdl, shadowTableRules, trashTableRules } = run.config;
   const shadows = onlineDdl ? new Shadows(createOnlineTables(shadowTableRules, trashTableRules)) : null;
   const server = await readLoggingServer(connection, signal);
-  let isWorthReading = run.tables.some(({ row }) => row.state === "gone");
+  let isWorthReading = run.tables.some(({ row }) => row.state === "gone") || (await countMoves(connection, signal)) !== movesBefore;
   for await (const event of history.since({ ...begin, gtidSet: null }, signal)) {
     if (event.kind !== "query" && event.kind !== "rows") continue;
     isWorthReading ||= await hasNewerTable(run, connection, event.timestamp, signal);
