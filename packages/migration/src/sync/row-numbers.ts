@@ -21,9 +21,10 @@ import { surplusKey } from "../target/row-warning-store.ts";
 import { fateOf } from "./core/table-fate.ts";
 import type { PlaceName } from "./core/written-statement.ts";
 import type { DdlHandlerOptions } from "./ddl-options.ts";
+import { checkGaps } from "./number-gaps.ts";
 
-/** Why new numbers may differ: by the order of the rows, or because they continue a counter that may be lower in the target. */
-export type Numbering = "order" | "counter";
+/** Why new numbers may differ: by the order of the rows, by a counter that may be lower in the target, or by the numbers that a server skips. */
+export type Numbering = "order" | "counter" | "gaps";
 
 export function numbersRows(
   { what, saysAutoIncrement }: Pick<StatementOutline, "what" | "saysAutoIncrement">,
@@ -32,7 +33,7 @@ export function numbersRows(
 ): Numbering | null {
   if (what !== "alter table" || !saysAutoIncrement || before === undefined) return null;
   if (lacksOrder(before) || (otherFamily !== null && sortsDifferently(before, otherFamily))) return "order";
-  return before.columns.some(({ autoIncrement }) => autoIncrement) ? "counter" : null;
+  return before.columns.some(({ autoIncrement }) => autoIncrement) ? "counter" : "gaps";
 }
 
 /** The other family has only a similar collation or type for a key, or hashes it into other partitions. */
@@ -58,9 +59,11 @@ export function lacksOrder(table: TableDefinition): boolean {
   return !/^innodb$/i.test(table.engine ?? "innodb") || !hasKey(table);
 }
 
-function hasKey(before: TableDefinition): boolean {
+const hasKey = (before: TableDefinition): boolean => identifyingKey(before) !== undefined;
+
+function identifyingKey(before: TableDefinition) {
   const isNullable = (name: string | null) => before.columns.find((column) => column.name === name)?.nullable ?? true;
-  return before.indexes.some(
+  return before.indexes.find(
     ({ kind, parts }) => kind === "primary" || (kind === "unique" && !parts.some(({ column }) => isNullable(column))),
   );
 }
@@ -73,7 +76,7 @@ const comparedRowsMax = 1_000_000;
  * are not evidence, because their old values are gone; they get a warning.
  */
 export async function checkNumbers(
-  { source, target, pending, eventFilter, definitions }: DdlHandlerOptions,
+  options: DdlHandlerOptions,
   table: { readonly source: PlaceName; readonly before: TableDefinition | undefined; readonly target: TableDefinition },
   numbering: Numbering,
   signal: AbortSignal,
@@ -87,6 +90,11 @@ export async function checkNumbers(
   const takesCounter = columns.some((column) => column !== number && column.name.toLowerCase() === former);
   // Otherwise a key column that only becomes AUTO_INCREMENT keeps its values.
   if (!takesCounter && (numbering === "counter" || (hadKey && table.before.columns.some((column) => column.name === number.name)))) return;
+  if (numbering === "gaps") {
+    const key = (table.before && identifyingKey(table.before))?.parts.flatMap(({ column }) => column ?? []) ?? [];
+    return await checkGaps(options, { ...table, key, column: number.name }, signal);
+  }
+  const { source, target, pending, eventFilter, definitions } = options;
   const { schema, name } = table.source;
   const place = quoteTable(table.target.schema, table.target.name);
   const id = quoteIdentifier(number.name);
