@@ -112,7 +112,7 @@ export const commonErrors = {
   definitionDiffers: check(
     26107,
     (table: string, differences: readonly string[]) => `the definition of ${table} differs in the target: ${differences.join("; ")}`,
-    "Unless that is intended, please pause the task, alter the table in the target, and resume. If the difference may have changed rows, as another type or a missing cascading foreign key can, also run `validation repair --all-rows`.",
+    "Unless that is intended, please pause the task, alter the table in the target, and resume. If the difference may have changed rows, as one in a type or a cascading foreign key can, also run `validation repair --all-rows`.",
   ),
   charsetDependentColumn: check(
     26108,
