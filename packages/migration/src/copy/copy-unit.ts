@@ -46,7 +46,6 @@ import { linkForeignKeys } from "./structures.ts";
 import { tableDifferences } from "./table-differences.ts";
 import { copyAgain, forgetEmptiedTables } from "./table-place.ts";
 import { beginInSnapshot, beginTable, endTable } from "./table-steps.ts";
-import { warnOfOtherWriters } from "./target-risks.ts";
 import { refuseUnlogged } from "./unlogged-writes.ts";
 
 export interface CopyUnitOptions {
@@ -273,7 +272,6 @@ class CopyUnit implements Unit {
           if (config.mode !== "full") await followRenamedParents(run, table, await control.get(), signal);
           await linkForeignKeys(target, definition, table.route, signal);
         }
-        await warnOfOtherWriters(run, this.#tables, signal);
         const found = storage === null ? [] : await fullTaskWarnings(run, storage, present, await control.get(), signal);
         this.#warnings = [...found, ...(await listWarnings(target, config, signal)).map(({ warning }) => warning)];
         return await saveWhole(run, this.#begin ?? end, end, this.#landmark);

@@ -12,8 +12,8 @@ import { isFilled } from "./table-place.ts";
 import { warnOfOtherWriters } from "./target-risks.ts";
 
 /**
- * Warns of rows and triggers that a table had before the task came to it. The precheck does too, but it may have run long ago, or through a route that
- * shows no warnings. `isFresh`: a plain table that this source has not written to.
+ * Warns of the tables' triggers, and of rows that they had before the task came to them. The precheck does too, but it may have run long ago,
+ * or through a route that shows no warnings. `isFresh`: a plain table that this source has not written to.
  */
 export async function registerTargets(
   run: Pick<CopyRun, "world" | "config" | "target" | "store" | "subtasks">,
