@@ -21,7 +21,7 @@ import { surplusKey } from "../target/row-warning-store.ts";
 import { fateOf } from "./core/table-fate.ts";
 import type { PlaceName } from "./core/written-statement.ts";
 import type { DdlHandlerOptions } from "./ddl-options.ts";
-import { checkGaps } from "./number-gaps.ts";
+import { hasOtherGaps } from "./number-gaps.ts";
 
 /** Why new numbers may differ: by the order of the rows, by a counter that may be lower in the target, or by the numbers that a server skips. */
 export type Numbering = "order" | "counter" | "gaps";
@@ -92,7 +92,11 @@ export async function checkNumbers(
   if (!takesCounter && (numbering === "counter" || (hadKey && table.before.columns.some((column) => column.name === number.name)))) return;
   if (numbering === "gaps") {
     const key = (table.before && identifyingKey(table.before))?.parts.flatMap(({ column }) => column ?? []) ?? [];
-    return await checkGaps(options, { ...table, key, column: number.name }, signal);
+    if (!(await hasOtherGaps(options, { ...table, key, column: number.name }, signal))) return;
+    throw misnumbered(
+      table.source,
+      `are numbered differently in ${quoteIdentifier(number.name)}, since the two servers skip other numbers`,
+    );
   }
   const { source, target, pending, eventFilter, definitions } = options;
   const { schema, name } = table.source;
@@ -131,10 +135,15 @@ export async function checkNumbers(
     }
   }
   const unordered = hadKey ? "are in no order that both servers share" : "had no key";
-  throw dmErrors.ddlJob(
+  const cause = takesCounter ? "got numbers from the table's counter" : unordered;
+  throw misnumbered(table.source, `${cause}, and may be numbered differently from the source`);
+}
+
+function misnumbered({ schema, name }: PlaceName, problem: string) {
+  return dmErrors.ddlJob(
     [`ALTER TABLE ${schema}.${name}`],
     new Error(
-      `the rows of ${schema}.${name} ${takesCounter ? "got numbers from the table's counter" : unordered}, and may be numbered differently from the source; correct the numbers by hand and resume, or stop the task, empty the target's tables, and start it with --remove-meta`,
+      `the rows of ${schema}.${name} ${problem}; correct the numbers by hand and resume, or stop the task, empty the target's tables, and start it with --remove-meta`,
     ),
   );
 }
