@@ -3,7 +3,7 @@
  * replicates from the target applies them again. A target that replicates from the source gets each change twice.
  */
 import type { CodedError } from "@skein/base";
-import type { Connection } from "@skein/mysql";
+import { type Connection, parseMariadbGtidSet } from "@skein/mysql";
 import { dmErrors } from "../errors.ts";
 import { refusalIn } from "../target/target-errors.ts";
 import { mysqlChannels } from "./replicated-changes.ts";
@@ -49,16 +49,12 @@ async function mariadbFollows(replica: Server, primary: Server, signal: AbortSig
   return gtidsIn(applied).some(({ domain, server, sequence }) =>
     gtidsIn(logged).some((last) => {
       const behind = last.sequence - sequence;
-      return server === id && last.server === server && last.domain === domain && behind >= 0n && behind <= behindTransactionsMax;
+      return server === Number(id) && last.server === server && last.domain === domain && behind >= 0n && behind <= behindTransactionsMax;
     }),
   );
 }
 
 /** A binlog's state has several for one domain, which a GTID set cannot hold. */
 function gtidsIn(text: string | null | undefined) {
-  return [...(text ?? "").matchAll(/(\d+)-(\d+)-(\d+)/g)].map(([, domain, server, sequence = ""]) => ({
-    domain,
-    server,
-    sequence: BigInt(sequence),
-  }));
+  return (text ?? "").split(",").flatMap((each) => parseMariadbGtidSet(each).gtids);
 }
