@@ -25,6 +25,13 @@ const keys = [
   ["VARCHAR(4) CHARSET sjis", "'表'"],
   ["VARCHAR(4) CHARSET latin1", "x'8081e9'", "VARCHAR(4) CHARSET utf8mb4"],
   ["ENUM('', 'a')", "''"],
+  ["ENUM('b', 'é') CHARSET latin1", "'é'", "VARCHAR(4) CHARSET utf8mb4"],
+  ["ENUM('2', '1')", "'1'"],
+  ["ENUM('a')", "0"],
+  ["ENUM('😀', 'a') CHARSET utf8mb4", "1"],
+  ["ENUM('a', '表') CHARSET sjis", "2"],
+  ["SET('b', 'a')", "'a,b'"],
+  ["SET('b', 'a')", "''"],
   ["UUID", "'123e4567-e89b-12d3-a456-426655440000'"],
   ["INET6", "'::1'"],
 ];

@@ -36,6 +36,17 @@ describe.each([
     expect(await codesAfter("id INT, v INT", "UPDATE d.t SET v = 9 WHERE id = 22000", logged)).toEqual([36174]);
   });
 
+  test.each([
+    ["id, kind", 300],
+    ["kind, id", 25_598],
+  ])("with an ENUM in its key (%s), a table's sample has row %d", async (key, id) => {
+    const kind = "kind ENUM('z', 'a', 'é') CHARSET latin1 NOT NULL DEFAULT 'z'";
+    const copied = `${largeTable(`id INT, v INT, ${kind}, PRIMARY KEY (${key})`)}; UPDATE t SET kind = 1 + id % 3`;
+    const config = await prepare(...pair(), { copied, logged: "DO 0" });
+    await pair()[1].sql(`UPDATE d.t SET v = 9 WHERE id = ${id}`);
+    expect(await warningsOf(config)).toMatchObject([{ code: 36174, detail: expect.stringContaining(`id="${id}"`) }]);
+  });
+
   test("a missed row leaves its warning if the table has no key and is too large to be compared", async () => {
     const config = await prepare(...pair(), { copied: hugeTable, logged: "DELETE FROM t WHERE id = 22000" });
     await pair()[1].sql("UPDATE d.t SET v = 9 WHERE id = 22000");

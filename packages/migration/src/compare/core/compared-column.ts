@@ -127,13 +127,21 @@ function charsetOf({ name, charset }: ColumnType): string {
 }
 
 function hasKnownText(type: ColumnType): boolean {
-  return type.name === "uuid" || (typeFacts[type.name].family === "text" && /^(?:utf8|latin1)/.test(charsetOf(type)));
+  const isText = type.members === undefined ? typeFacts[type.name].family === "text" : nameTheirValues(type.members);
+  return type.name === "uuid" || (isText && /^(?:utf8|latin1)/.test(charsetOf(type)));
+}
+
+/** A definition shows rare characters as question marks, and a lenient one may have a member twice. */
+function nameTheirValues(members: readonly string[]): boolean {
+  return (
+    new Set(members.map((member) => member.toLowerCase())).size === members.length && members.every((member) => /^[^?]+$/.test(member))
+  );
 }
 
 function loggedText(value: Value, type: ColumnType): ByteString {
   const logged = Buffer.from(String(value), "latin1");
   if (type.name === "uuid") return logged.toString("hex").replace(/^(.{8})(.{4})(.{4})(.{4})/, "$1-$2-$3-$4-");
-  return type.charset === "latin1" ? bytesOf(decodeText(logged, "latin1")) : String(value);
+  return type.charset === "latin1" && type.members === undefined ? bytesOf(decodeText(logged, "latin1")) : String(value);
 }
 
 function withoutTrailingZeros(value: ByteString): ByteString {

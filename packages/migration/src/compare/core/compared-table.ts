@@ -58,7 +58,7 @@ export interface ComparedTable {
   readonly isKeyIndexed: boolean;
   /** The columns that cut the table into ranges. */
   readonly order: readonly number[];
-  /** `order` tells a source table's rows apart. Otherwise one range may hold all of them. */
+  /** `order` tells a source table's rows apart, except for the members of an ENUM. Otherwise one range may hold all of them. */
   readonly hasShortRanges: boolean;
   /** Stored columns that only the target has. */
   readonly targetOnly: readonly string[];
@@ -133,6 +133,7 @@ function planColumns(sourceFacts: readonly TableFacts[], targetFacts: TableFacts
   const sortable = (at: number, place: number) =>
     columns[at]?.isOrdered === true && sides.every((side) => indexesOf(side).some(({ parts }) => parts[place] === at));
   const unsorted = (unique ?? []).findIndex((at, place) => !sortable(at, place));
+  const hasFewValues = (at: number) => sources[0]?.columns[at]?.constant != null || sources[0]?.columns[at]?.type.name === "enum";
   return {
     sources,
     target,
@@ -142,7 +143,7 @@ function planColumns(sourceFacts: readonly TableFacts[], targetFacts: TableFacts
     isKeyUnique: key.length === unique?.length,
     isKeyIndexed: unique !== null && sides.every((side) => indexesOf(side).some(({ parts }) => key.includes(parts[0] ?? -1))),
     order: (unique ?? []).slice(0, unsorted < 0 ? undefined : unsorted),
-    hasShortRanges: unique !== null && (unsorted < 0 || sources[0]?.columns[unique[unsorted] ?? 0]?.constant != null),
+    hasShortRanges: unique !== null && (unsorted < 0 || (unsorted > 0 && unique.slice(unsorted).every(hasFewValues))),
     targetOnly: target.definition.columns
       .filter((column) => isWritten(column) && !names.includes(column.name.toLowerCase()))
       .map(({ name }) => name),
