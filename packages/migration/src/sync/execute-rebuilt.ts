@@ -20,6 +20,12 @@ export interface ExecuteOptions extends Pick<DdlHandlerOptions, "flavor" | "targ
   readonly defaults: (signal: AbortSignal) => Promise<SessionDefaults>;
 }
 
+const parallelDdlSince = 80_027;
+
+const addsNumbers = (statement: DdlStatement): boolean =>
+  statement.kind === "alterTable" &&
+  statement.changes.some((change) => change.kind === "addColumn" && change.column.autoIncrement === true);
+
 /** Returns the parts that the target refused as if it had them already. */
 export async function executeRebuilt(
   options: ExecuteOptions,
@@ -30,13 +36,12 @@ export async function executeRebuilt(
 ): Promise<DdlStatement[]> {
   if (sql === "") return [];
   const { flavor, zones, defaults, steps, target, log, dialect } = options;
-  const assignments = rebuiltSession(event, {
-    flavor,
-    dialect,
-    targetVersion: commentVersion(target.serverVersion),
-    timezone: await zones.of(event, signal),
-    defaults: await defaults(signal),
-  });
+  const targetVersion = commentVersion(target.serverVersion);
+  const timezone = await zones.of(event, signal);
+  const assignments = rebuiltSession(event, { flavor, dialect, targetVersion, timezone, defaults: await defaults(signal) });
+  // MariaDB numbers rows in the order in which they are stored. MySQL does so only with one thread.
+  if (flavor === "mariadb" && dialect === "mysql" && targetVersion >= parallelDdlSince && addsNumbers(routed))
+    assignments.push("innodb_parallel_read_threads = 1", "innodb_ddl_threads = 1");
   const tables = statementTables(routed).map(({ schema, name }) => ({ schema: schema ?? event.schema, name }));
   // MySQL needs a default schema to report a function that generated columns cannot use (MD5).
   const schema = /^(?:createTable|alterTable|createIndex)$/.test(routed.kind) ? (tables[0]?.schema ?? "") : "";

@@ -26,3 +26,9 @@ test.each(["DO 0", "UPDATE t SET id = id + 5 ORDER BY id DESC", "ALTER TABLE t D
   "servers that skip the same numbers go on, also after %s",
   (later) => check(mariadb, twin, { copied, logged: `${numbered}; ${later}` }),
 );
+
+test("a large table without a key is numbered in MySQL as it was in MariaDB", () =>
+  check(mariadb, mysql, {
+    copied: "CREATE TABLE t (a INT, b CHAR(100)); INSERT t SELECT seq, MD5(seq) FROM seq_1_to_60000",
+    logged: "ALTER TABLE t ADD id BIGINT NOT NULL AUTO_INCREMENT PRIMARY KEY",
+  }));
