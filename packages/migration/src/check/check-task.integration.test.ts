@@ -199,6 +199,20 @@ describe.each([
     expect(await codes(true)).toContain("26113");
   });
 
+  test("a trigger in the target is reported, or that its account cannot see it", async () => {
+    await target.sql(`CREATE DATABASE guarded; CREATE USER writer IDENTIFIED BY 'writer';
+      GRANT SELECT, INSERT, UPDATE, DELETE, CREATE, DROP, ALTER, INDEX ON *.* TO writer`);
+    const usual = subtask({ routes: [{ ...route("ord"), targetSchema: "guarded" }] });
+    const task = { ...usual, to: { ...usual.to, user: "writer", password: subtask({}, { password: "writer" }).from.password } };
+    const codes = async () => (await checkTask(world, [task])).text.match(/(?<=code=)261(?:12|62)/g);
+    expect(await codes()).toBeNull();
+    await target.sql(`CREATE TABLE guarded.merged (id INT AUTO_INCREMENT PRIMARY KEY, v VARCHAR(20));
+      CREATE TRIGGER guarded.shift BEFORE INSERT ON guarded.merged FOR EACH ROW SET NEW.v = ''`);
+    expect(await codes()).toEqual([name === "MySQL" ? "26162" : "26112"]);
+    await target.sql("GRANT TRIGGER ON guarded.* TO writer");
+    expect(await codes()).toEqual(["26112"]);
+  });
+
   test("an account that may not see every table gets a warning, unless the task lists them", async () => {
     await server.sql("CREATE USER few IDENTIFIED BY 'few'; GRANT SELECT ON shop.ord TO few; GRANT PROCESS ON *.* TO few");
     const problems = async (doTables: { schema: string; table: string }[]) =>

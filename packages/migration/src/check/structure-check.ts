@@ -5,6 +5,7 @@ import type { SubtaskConfig } from "../config/subtask-config.ts";
 import { whereOf } from "../copy/core/extra-args.ts";
 import { logsCascades } from "../copy/source.ts";
 import { dmErrors } from "../errors.ts";
+import type { Route } from "../filter/core/router.ts";
 import { routedTables, selectionOf } from "../filter/core/table-selection.ts";
 import { updatingParents } from "../sync/core/foreign-key-roles.ts";
 import { commentVersion, nameFolding, type ServerDefaults } from "../sync/server-defaults.ts";
@@ -38,6 +39,7 @@ import {
   leftoverRisks,
   otherSourcesTables,
   outsideChildRisks,
+  unseenTriggerRisks,
   writtenTableRisks,
 } from "./target-contents.ts";
 
@@ -67,7 +69,7 @@ export async function structureProblems(
   /** The first table that goes to each. */
   const written = new Map<string, TableDefinition>();
   const merged = new Set<string>();
-  const prepared = new Set<string>();
+  const prepared = new Map<string, Route>();
   const continued = new Set<string>();
   const links: DeleteLink[] = [];
   const schemas: RoutedSchema[] = [];
@@ -132,7 +134,7 @@ export async function structureProblems(
       else merged.add(quoteTable(schema, table));
       if (first !== undefined && there === null && isFresh)
         problems.push(...unevenShardProblems(first, own.definition, quoteTable(schema, table)));
-      if (there !== null) prepared.add(quoteTable(schema, table));
+      if (there !== null) prepared.set(quoteTable(schema, table), own.route);
       const isBegun = begun?.has(quoteTable(own.schema, own.table)) === true;
       if (isBegun) continued.add(quoteTable(schema, table));
       const crossing = there !== null && replicates ? crossShardCascades(own.definition, there, selection.router) : [];
@@ -161,13 +163,14 @@ export async function structureProblems(
   const fold = nameFolding(targetDefaults);
   const { sameTables, programs } = await writtenTableRisks(target, new Set(written.keys()), fold, signal);
   for (const { message } of sameTables) problems.push({ severity: "fail", short_error: message });
-  const contents = [...missedCascadeRisks(links), ...programs];
+  const usersTables = new Map(prepared.entries().filter(([name]) => !continued.has(name)));
+  const contents = [...missedCascadeRisks(links), ...programs, ...(await unseenTriggerRisks(target, [...usersTables.values()], signal))];
   if (replicates) contents.push(...(await outsideChildRisks(target, written.keys(), fold, signal)));
   if (replicates && sources.some(({ subtask }) => subtask.syncer.safeMode))
     for (const name of merged) contents.push(dmErrors.safeModeMerges([name]));
   for (const source of continues ? sources : []) contents.push(...(await earlierCopyRisks(source, target, signal)));
   if (isFresh && !contents.some((risk) => dmErrors.copyFinished.is(risk)))
-    contents.push(...(await leftoverRisks(target, new Set([...prepared].filter((name) => !continued.has(name))), signal)));
+    contents.push(...(await leftoverRisks(target, new Set(usersTables.keys()), signal)));
   if (isFresh || continues) contents.push(...(await strayTableRisks(sources, isFresh ? null : former, target, fold, signal)));
   contents.push(...(await schemaRisks(target, schemas, sources[0]?.subtask.metaSchema ?? "", fold, signal)));
   if (sources.some(({ subtask }) => subtask.mode !== "dump"))

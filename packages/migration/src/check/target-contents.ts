@@ -16,7 +16,7 @@ import { keysFromOutside, readForeignKeys } from "../target/foreign-keys.ts";
 import { cutoverKey, warningQuery } from "../target/row-warning-store.ts";
 import { refusalIn } from "../target/target-errors.ts";
 import { otherServerMsMax } from "./same-server.ts";
-import type { Source } from "./source-facts.ts";
+import { readGrants, type Source } from "./source-facts.ts";
 
 type Server = Pick<Connection, "query">;
 
@@ -48,6 +48,14 @@ export async function writtenTableRisks(
     return spellings.keys().some((name) => name.startsWith(prefix)) ? dmErrors.targetEvent([quoteTable(schema, event)]) : [];
   });
   return { sameTables, programs: [...triggers, ...events] };
+}
+
+/** MariaDB shows triggers to any account that may write the table, and TiDB has none. */
+export async function unseenTriggerRisks(target: Connection, tables: readonly Route[], signal: AbortSignal): Promise<CodedError[]> {
+  if (tables.length === 0 || target.flavor !== "mysql" || target.isTiDB) return [];
+  const grants = await readGrants(target, signal);
+  const unseen = tables.find(({ schema, table }) => !grants.has("TRIGGER", schema, table));
+  return unseen === undefined ? [] : [dmErrors.unseenTriggers([quoteTable(unseen.schema, unseen.table)])];
 }
 
 export async function leftoverRisks(target: Connection, tables: ReadonlySet<string>, signal: AbortSignal): Promise<CodedError[]> {

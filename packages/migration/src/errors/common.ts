@@ -141,7 +141,7 @@ export const commonErrors = {
     26111,
     (table: string, parent: string) =>
       `rows of ${table} that a foreign key changes or deletes with those of ${parent} stay as they are in the target: the task does not migrate that table, and the binlog omits cascades`,
-    "Please add the parent table to the task, then run `validation repair --all-rows` for the cascades that were missed.",
+    "Please migrate the parent table too. If the task has run, remove the child from it, drop that in the target, then add both with `update-task`.",
   ),
   checkedWithoutParent: check(
     26151,
@@ -261,6 +261,12 @@ export const commonErrors = {
     (trigger: string, table: string) =>
       `the target's trigger ${trigger} on ${table} runs for every row that is migrated while it exists, and may change it or repeat its work`,
     "Please drop the trigger, and create it again when you switch over. If the task has run, also use `validation repair --all-rows`, or copy again.",
+  ),
+  unseenTriggers: check(
+    26162,
+    (table: string) =>
+      `the target's account cannot see whether existing tables such as ${table} have triggers, which may change migrated rows`,
+    "Please grant it `TRIGGER` on the migrated databases, or make sure that these tables have none. `mysqldump` includes them by default.",
   ),
   targetEvent: check(
     26137,
