@@ -6,6 +6,7 @@
 import { isCodedError, timeLimit, type World } from "@skein/base";
 import { type Connection, MysqlConnectionError, MysqlServerError, quoteTable, type TableDefinition } from "@skein/mysql";
 import type { SubtaskConfig } from "../config/subtask-config.ts";
+import { doesDump, doesLoad, doesSync } from "../config/task-mode.ts";
 import { parseExtraArguments } from "../copy/core/extra-args.ts";
 import { leanestRowImage, logsEveryCascade } from "../copy/source.ts";
 import { dmErrors } from "../errors.ts";
@@ -107,10 +108,6 @@ interface Item {
   readonly address?: string;
   readonly run: () => Promise<readonly CheckProblem[]> | readonly CheckProblem[];
 }
-
-const doesDump = ({ mode }: SubtaskConfig) => mode === "all" || mode === "full" || mode === "dump";
-const doesLoad = ({ mode }: SubtaskConfig) => mode === "all" || mode === "full" || mode === "load" || mode === "load&sync";
-const doesSync = ({ mode }: SubtaskConfig) => mode === "all" || mode === "incremental" || mode === "load&sync";
 
 async function runChecks(
   world: World,

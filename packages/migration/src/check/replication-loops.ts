@@ -1,7 +1,9 @@
 /** Two tasks in opposite directions send each change round without end, and overwrite newer rows with it. */
+
 import { type CodedError, type World } from "@skein/base";
 import { type Connection, quoteTable } from "@skein/mysql";
 import type { SubtaskConfig } from "../config/subtask-config.ts";
+import { doesSync } from "../config/task-mode.ts";
 import { backSourceId } from "../cutover/core/reverse-task.ts";
 import { dmErrors } from "../errors.ts";
 import { backSuffix } from "../filter/core/back-tables.ts";
@@ -32,9 +34,7 @@ export async function findLoops(
     // A cutover lets only one of a task and its way back run.
     if (other.name === subtask.name || isWayBackOf(other, subtask) || isWayBackOf(subtask, other)) continue;
     const present = firstReturned(subtask, other, tables);
-    const returned =
-      present ??
-      (subtask.mode === "full" || subtask.mode === "load" ? undefined : firstReturned(subtask, other, tablesToCome(subtask, other)));
+    const returned = present ?? (doesSync(subtask) ? firstReturned(subtask, other, tablesToCome(subtask, other)) : undefined);
     if (returned === undefined || !(await leadsTo(world, other.from, subtask.to, target, signal))) continue;
     if (!(await leadsTo(world, other.to, subtask.from, connection, signal))) continue;
     const error = dmErrors.replicatedBack([other.name, quoteTable(returned.schema, returned.table), subtask.sourceId]);

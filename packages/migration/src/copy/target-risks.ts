@@ -1,10 +1,12 @@
 /** What the prechecks say of the target. It may have changed since, and they know only the source's tables, not those of a dump. */
+
 import type { CodedError } from "@skein/base";
 import { quoteTable, type ServerFlavor } from "@skein/mysql";
 import { collationRisks, collationsOf } from "../check/core/collation-risks.ts";
 import { storageRisks } from "../check/core/storage-risks.ts";
 import { routeSchemas, schemaRisks } from "../check/schema-defaults.ts";
 import { writtenTableRisks } from "../check/target-contents.ts";
+import { doesSync } from "../config/task-mode.ts";
 import type { Route } from "../filter/core/router.ts";
 import { selectionOf } from "../filter/core/table-selection.ts";
 import { nameFolding, readServerDefaults } from "../sync/server-defaults.ts";
@@ -23,7 +25,7 @@ export async function warnOfOtherWriters(run: Run, tables: Iterable<{ readonly r
   const fold = nameFolding(await readServerDefaults(target, signal));
   const { sameTables, programs } = await writtenTableRisks(target, written, fold, signal, textOf);
   // Replication reports the names for as long as they clash.
-  const isLast = config.mode === "full" || config.mode === "load";
+  const isLast = !doesSync(config);
   for (const risk of [...(isLast ? sameTables : []), ...programs]) await storeWarning(run, risk.detail, risk, signal);
 }
 
