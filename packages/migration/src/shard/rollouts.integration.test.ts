@@ -84,6 +84,14 @@ describe.each(["optimistic", "pessimistic"] as const)("%s", (shardMode) => {
     expect(await rollOut(parent, statements)).toEqual([]);
   });
 
+  test("a change of only the display width arrives, since drivers read TINYINT(1) as a boolean", async () => {
+    const tables = "CREATE TABLE t (id INT PRIMARY KEY, a TINYINT, b BOOLEAN, c INT)";
+    await rollOut(tables, alters("MODIFY a BOOLEAN", "MODIFY b TINYINT", "MODIFY c INT(5)"));
+    expect(await target.sql("SHOW COLUMNS FROM s.t")).toMatchObject(
+      ["int(11)", "tinyint(1)", "tinyint(4)", "int(5)"].map((Type) => ({ Type })),
+    );
+  });
+
   test.each([
     [
       "is older than several joint statements",

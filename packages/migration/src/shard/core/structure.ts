@@ -90,7 +90,7 @@ export function fillsAlike(one: ColumnDefinition, other: ColumnDefinition): bool
 export function isSameColumn(one: ColumnDefinition, other: ColumnDefinition): boolean {
   const formOf = (column: ColumnDefinition) => {
     const { name, type, comment, invisible, attributes = [] } = column;
-    return JSON.stringify([name, typeText(column), type.zerofill === true ? type.length : null, comment, invisible === true, attributes]);
+    return JSON.stringify([name, typeText(column), type.length, type.zerofill === true, comment, invisible === true, attributes]);
   };
   return formOf(one) === formOf(other) && fillsAlike(one, other);
 }
@@ -101,7 +101,7 @@ function defaultText({ defaultSql, nullable }: ColumnDefinition): string {
   return defaultSql.replace(/^'(-?[\d.]+)'$/, "$1").replace(/^current_timestamp(?:\(\))?/i, "CURRENT_TIMESTAMP");
 }
 
-/** An integer's display width says nothing, and not every server prints it. */
+/** An integer's display width does not limit its values, and not every server prints it. */
 export function typeText({ type: { name, length, decimals, unsigned, members }, nullable }: ColumnDefinition): string {
   const sizes = members ?? (typeFacts[name].family === "integer" ? [] : [length, decimals].filter((size) => size !== undefined));
   return `${name}${sizes.length > 0 ? `(${sizes.join(",")})` : ""}${unsigned === true ? " unsigned" : ""}${nullable ? "" : " not null"}`;
