@@ -92,6 +92,13 @@ describe.each(["optimistic", "pessimistic"] as const)("%s", (shardMode) => {
     );
   });
 
+  test("a default that changes only by a collation arrives", async () => {
+    const column = (collation: string) => `v INT DEFAULT (_utf8mb4'a' = _utf8mb4'A' COLLATE utf8mb4_${collation})`;
+    await rollOut(`CREATE TABLE t (id INT PRIMARY KEY, ${column("bin")})`, alters(`MODIFY ${column("general_ci")}`));
+    await target.sql("INSERT s.t (id) VALUES (1)");
+    expect(await target.sql("SELECT v FROM s.t")).toEqual([{ v: "1" }]);
+  });
+
   test.each([
     [
       "is older than several joint statements",

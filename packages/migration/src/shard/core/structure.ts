@@ -87,12 +87,13 @@ export function fillsAlike(one: ColumnDefinition, other: ColumnDefinition): bool
   return own === theirs || ((own.startsWith("(") || theirs.startsWith("(")) && isSameExpression(own, theirs));
 }
 
+/** Strict, since a statement that runs again does no harm. */
 export function isSameColumn(one: ColumnDefinition, other: ColumnDefinition): boolean {
   const formOf = (column: ColumnDefinition) => {
     const { name, type, comment, invisible, attributes = [] } = column;
     return JSON.stringify([name, typeText(column), type.length, type.zerofill === true, comment, invisible === true, attributes]);
   };
-  return formOf(one) === formOf(other) && fillsAlike(one, other);
+  return formOf(one) === formOf(other) && defaultText(one) === defaultText(other);
 }
 
 /** MySQL quotes numbers and MariaDB does not; they also spell the current time differently. */
