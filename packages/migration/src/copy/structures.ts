@@ -22,6 +22,7 @@ import { withExtractedColumns } from "../extracted/core/columns.ts";
 import { type Route, type Router, withRoutedKeys } from "../filter/core/router.ts";
 import { hasIndex, nameOf } from "../shard/core/structure.ts";
 import { outdatesPlans } from "../sync/core/outdates-plans.ts";
+import { withTargetFolders } from "../sync/core/written-statement.ts";
 import { commentVersion } from "../sync/server-defaults.ts";
 import { bytesOf, textOf } from "../target/core/meta-tables.ts";
 import { shownTable } from "../target/core/shown-table.ts";
@@ -146,7 +147,7 @@ export async function prepareTargetTable(
       });
       for (const note of notes) options.log?.warn("the statement differs in the target", { note, table: textOf(name) });
       // MySQL needs a default schema to report a function that generated columns cannot use (MD5).
-      const named = await withStoredKeyNames(target, sql, route.table, signal);
+      const named = await withStoredKeyNames(target, withTargetFolders(sql, target.flavor), route.table, signal);
       await withFreeCheckNames(named, (text) => target.ddl(bytesOf(text), { signal, schema: route.schema }));
     }
     const exact = floatDefaults.map(([column, value]) => `ALTER COLUMN ${quoteIdentifier(bytesOf(column))} SET DEFAULT ${value}`);

@@ -7,6 +7,7 @@ import { withStoredKeyNames } from "../target/generated-names.ts";
 import { rebuiltSession, type SessionDefaults } from "./core/ddl-session.ts";
 import { excerpt } from "./core/excerpt.ts";
 import { reusesColumnName } from "./core/reused-names.ts";
+import { withTargetFolders } from "./core/written-statement.ts";
 import type { DdlHandlerOptions } from "./ddl-options.ts";
 import { type DdlSteps, wasThereErrors } from "./ddl-steps.ts";
 import { runInMariadb } from "./run-in-mariadb.ts";
@@ -55,7 +56,9 @@ export async function executeRebuilt(
       execute: (hasRun) => {
         const running = { signal, schema, hasRun, expects: wasThereErrors };
         const run = (session: readonly string[]) =>
-          withFreeCheckNames(named, (text) => target.ddl(bytesOf(text), { ...running, assignments: session }));
+          withFreeCheckNames(named, (text) =>
+            target.ddl(bytesOf(withTargetFolders(text, target.flavor)), { ...running, assignments: session }),
+          );
         return flavor === "mysql" && dialect === "mariadb" ? runInMariadb(target, routed, assignments, run, signal) : run(assignments);
       },
     },

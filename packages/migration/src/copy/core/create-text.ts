@@ -46,7 +46,7 @@ export function createText(text: string, definition: TableDefinition, options: C
   }
   // ARCHIVE refuses ids below its counter, so let the copied rows advance it.
   const last = lines.slice(end).map((line) => (line.startsWith(") ENGINE=ARCHIVE ") ? line.replace(/ AUTO_INCREMENT=\d+/, "") : line));
-  const whole = [lines[0], kept.join(",\n"), ...last].join("\n").replaceAll(directories, "$1");
+  const whole = [lines[0], kept.join(",\n"), ...last].join("\n");
   const outline = outlineStatement(whole, { flavor: options.flavor });
   if (outline === null) return null;
   const sequences = outline.names
@@ -96,6 +96,3 @@ function linesOf(text: string): string[] {
 function hasNoDefault({ nullable, type, defaultSql, generated, autoIncrement }: ColumnDefinition): boolean {
   return nullable && defaultSql === undefined && generated === undefined && autoIncrement !== true && type.name !== "timestamp";
 }
-
-/** Folders of the source's machine, and the strings and names in which these words mean nothing. */
-const directories = /('(?:[^'\\]|''|\\.)*'|`(?:[^`]|``)*`)| (?:DATA|INDEX) DIRECTORY ?= ?'[^']*'/gs;

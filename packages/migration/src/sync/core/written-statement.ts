@@ -1,9 +1,11 @@
 /** Adapts a statement's text for the target. Only routed names, the source's time limits and folders, and a differing default charset are changed. */
 import {
   type NameInText,
+  outlineStatement,
   quoteIdentifier,
   quoteTable,
   renameInText,
+  type ServerFlavor,
   type StatementOutline,
   schemaOfName,
   startTransactionClause,
@@ -106,6 +108,12 @@ export function writtenStatement(
 }
 
 const withoutSigns = (name: string): string => name.replace(/[`"[\].\s]/g, "");
+
+/** For a statement that was rebuilt in the target's dialect. */
+export function withTargetFolders(sql: string, flavor: ServerFlavor): string {
+  const outline = /\bDIRECTORY\b/i.test(sql) ? outlineStatement(sql, { flavor }) : null;
+  return outline === null ? sql : withoutDirectories(sql, outline);
+}
 
 /** NO_DIR_IN_CREATE is not enough: in strict mode, MariaDB makes an error of its warning. Blanks keep the outline's offsets valid. */
 function withoutDirectories(sql: string, { directories }: StatementOutline): string {
