@@ -7,6 +7,7 @@ import { openDatabase } from "@skein/sql/testing";
 import { afterAll, beforeAll, expect, test } from "vitest";
 import { checkTask } from "../../packages/migration/src/check/check-task.ts";
 import { createLoadUnit } from "../../packages/migration/src/copy/load-unit.ts";
+import { largeTable } from "../../packages/migration/src/sync/testing/corner-histories.ts";
 import { betweenFamilies, fromMariadb } from "../../packages/migration/src/sync/testing/dialect-histories.ts";
 import {
   check,
@@ -169,4 +170,16 @@ test.each([
   await using load = createLoadUnit(world, { ...usual, mode: "load", loader: { ...usual.loader, dir: folder.path } }, { worker: "w1" });
   await load.run(never);
   expect(load.status()).toMatchObject({ load: { warnings } });
+});
+
+test("a copied default keeps its emoji, and rows are looked up by an ENUM", async () => {
+  const columns = "id INT, v INT, kind ENUM('z', 'é') NOT NULL DEFAULT 'é', s VARCHAR(9) DEFAULT '👍', PRIMARY KEY (kind, id)";
+  const config = await prepare(source, target, {
+    copied: `ALTER DATABASE d CHARACTER SET utf8mb4; ${largeTable(columns)}`,
+    logged: "DO 0",
+  });
+  await target.sql("UPDATE d.t SET v = 9 WHERE id = 25598");
+  expect(await warningsOf(config)).toMatchObject([{ code: 36174, detail: expect.stringContaining('id="25598"') }]);
+  await target.sql("INSERT d.t (id) VALUES (-1)");
+  expect(await target.sql("SELECT s FROM d.t WHERE id = -1")).toEqual([{ s: "👍" }]);
 });

@@ -83,8 +83,8 @@ export async function prepareLoadedTables(load: Load, signal: AbortSignal): Prom
     const isCreated = await createSchema(target, route.schema, defaults.get(schema) ?? null, flavor, signal);
     if (isCreated && !load.files.values().some((file) => file.kind === "schema" && file.schema === schema))
       await load.warnOfFile(dumpFileName({ kind: "schema", schema }), "is missing, so the database has the target's default collation");
-    const floatDefaults = async () => floatDefaultsIn(source.create);
-    const place = await prepareTargetTable(target, source, route, signal, { flavor, router, log, floatDefaults });
+    const exactDefaults = async () => floatDefaultsIn(source.create);
+    const place = await prepareTargetTable(target, source, route, signal, { flavor, router, log, exactDefaults });
     const writtenName = subjectOf(bytesOf(source.create));
     tables.set(`${schema}\0${table}`, { schema, table, route, definition, place, writtenName, nextNumber: nextNumberOf(source.create) });
   }

@@ -112,7 +112,8 @@ export async function prepareTargetTable(
     readonly isJsonExact?: boolean;
     readonly where?: RowCondition | null;
     readonly lateIndexes?: boolean;
-    readonly floatDefaults?: () => Promise<ReadonlyMap<string, number>>;
+    /** As SQL by column, where the printed definition has others. */
+    readonly exactDefaults?: () => Promise<ReadonlyMap<string, number | string>>;
     readonly beforeCreate?: () => Promise<void>;
     readonly referenceSystems?: () => Promise<ReadonlyMap<string, number>>;
   },
@@ -125,7 +126,7 @@ export async function prepareTargetTable(
   // Index options that the server does not know are only in the source's own text.
   const late = options.lateIndexes === true && !/^ {2}KEY .* `\w+`=/m.test(source.create) ? lateIndexes(source.definition) : [];
   if (found === null) {
-    const floatDefaults = [...((await options.floatDefaults?.()) ?? [])];
+    const exactDefaults = [...((await options.exactDefaults?.()) ?? [])];
     await options.beforeCreate?.();
     const isMade =
       dialectOf(target) === options.flavor &&
@@ -150,7 +151,7 @@ export async function prepareTargetTable(
       const named = await withStoredKeyNames(target, withTargetFolders(sql, target.flavor), route.table, signal);
       await withFreeCheckNames(named, (text) => target.ddl(bytesOf(text), { signal, schema: route.schema }));
     }
-    const exact = floatDefaults.map(([column, value]) => `ALTER COLUMN ${quoteIdentifier(bytesOf(column))} SET DEFAULT ${value}`);
+    const exact = exactDefaults.map(([column, value]) => `ALTER COLUMN ${quoteIdentifier(bytesOf(column))} SET DEFAULT ${value}`);
     if (exact.length > 0) await target.ddl(`ALTER TABLE ${name} ${exact.join(", ")}`, { signal, assignments: asInSource });
     found = await readTargetTable(target, route, signal);
   }

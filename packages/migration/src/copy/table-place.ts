@@ -12,6 +12,7 @@ import { type CopyRun, type CopyTable, isMerged, move, referenceKey, saveRow, sh
 import { lacksTransactions } from "./core/row-rules.ts";
 import { isRead } from "./core/table-state.ts";
 import { mayDoubleRows, warnOfDoubledRows } from "./doubled-rows.ts";
+import { exactEmojiDefaults } from "./emoji-defaults.ts";
 import { emptiedTables } from "./emptied-tables.ts";
 import { exactFloatDefaults } from "./float-defaults.ts";
 import { finishFullText } from "./full-text.ts";
@@ -97,6 +98,11 @@ export async function makePlace(
   );
   // If another family refuses an index on a generated column, it must say so before the rows are copied.
   const mayBeRefused = run.flavor !== run.target.flavor && source.definition.columns.some(({ generated }) => generated !== undefined);
+  const readDefaults = async () =>
+    new Map<string, number | string>([
+      ...(await exactFloatDefaults(connection, source.definition, signal)),
+      ...(await exactEmojiDefaults(connection, source.definition, signal)),
+    ]);
   const prepare = () =>
     prepareTargetTable(run.target, source, table.route, signal, {
       flavor: run.flavor,
@@ -104,7 +110,7 @@ export async function makePlace(
       isJsonExact: run.isJsonExact,
       where: run.where,
       log: run.world.log.with({ component: "copy", task: run.config.name, source: run.config.sourceId }),
-      floatDefaults: () => sourceWork(() => exactFloatDefaults(connection, source.definition, signal), signal),
+      exactDefaults: () => sourceWork(readDefaults, signal),
       referenceSystems: () => sourceWork(() => referenceSystems(connection, source, signal), signal),
       // Other writers to the target table would wait for the index, or finish before it exists.
       lateIndexes: sharing(run, table).length === 0 && !isIndexReferenced && !mayBeRefused,

@@ -1,5 +1,7 @@
 /** Statements that the source and the target both accept, but would interpret differently. */
 
+import { mkdtempDisposable } from "node:fs/promises";
+import { tmpdir } from "node:os";
 import { type DatabaseServer, startMariadb, startMysql } from "@skein/servers";
 import { afterAll, beforeAll, describe, expect, test } from "vitest";
 import { checkTask } from "../check/check-task.ts";
@@ -407,6 +409,30 @@ test("MariaDB's sequences, comments on databases, JSON and newest collations are
   expect(report).toContain("sequence `d`.`early` is not migrated");
   expect(report).toContain("`d` differently: the comment of the schema is left out");
   expect(report).toContain("utf8mb4_uca1400_ai_ci gets utf8mb4_0900_ai_ci");
+});
+
+test.each([
+  ["MariaDB", "ALTER TABLE t ENGINE MyISAM", () => [mariadb10, mariadb11] as const],
+  ["MySQL", "INSERT t (id) VALUES (2)", () => [mariadb11, mysql8] as const],
+  ["an older MariaDB", "DO 0", () => [mariadb11, mariadb10] as const],
+])("the copy gives %s the emoji of a default, which MariaDB prints as a question mark", async (_name, more, pair) => {
+  const columns = "a VARCHAR(9) DEFAULT 'é👍?', b CHAR(2) CHARSET utf16 NOT NULL DEFAULT '👎', c CHAR(1) DEFAULT '?'";
+  const copied = `CREATE TABLE t (id INT PRIMARY KEY, ${columns}) CHARSET utf8mb4; ${more}`;
+  expect(await doubtsOf(await prepare(...pair(), { copied, logged: "DO 0" }))).toEqual([]);
+  await pair()[1].sql("INSERT d.t (id) VALUES (1)");
+  expect(await pair()[1].sql("SELECT HEX(a) a, HEX(b) b, c FROM d.t WHERE id = 1")).toEqual([
+    { a: "C3A9F09F918D3F", b: "D83DDC4E", c: "?" },
+  ]);
+});
+
+test("tables and partitions with folders of their own get those of the other family's server", async () => {
+  await using folder = await mkdtempDisposable(`${tmpdir()}/skein-folder-`);
+  const there = `DATA DIRECTORY '${folder.path}'`;
+  const tables = (name: string) => `CREATE TABLE ${name} (id INT PRIMARY KEY) ${there}; INSERT ${name} VALUES (1);
+    CREATE TABLE ${name}_parts (id INT PRIMARY KEY) PARTITION BY LIST (id) (PARTITION p VALUES IN (1) ${there});
+    ALTER TABLE ${name}_parts ADD PARTITION (PARTITION q VALUES IN (2) ${there}); INSERT ${name}_parts VALUES (1), (2)`;
+  await check(mariadb10, mysql8, { copied: tables("t"), logged: tables("u") });
+  await mariadb10.sql("DROP DATABASE d");
 });
 
 test("the emoji that MariaDB's CREATE TABLE … SELECT loses in a default is reported", async () => {

@@ -49,7 +49,8 @@ test("a counter may lag in TiDB", () => {
 });
 
 test("a default may hide an emoji", () => {
-  expect(codes("v CHAR(1) DEFAULT '?'")).toEqual([26102]);
+  expect(codes("v CHAR(1) DEFAULT (CONCAT('?'))")).toEqual([26102]);
+  expect(codes("v CHAR(1) DEFAULT '?'")).toEqual([]);
 });
 
 test("JSON that travels as text is at risk only if the target parses it", () => {

@@ -64,7 +64,7 @@ export function columnRisks(
     const differs = isTiDB ? own !== other.replace(/^utf8_/, "utf8mb3_") : isOtherFamily && hasOtherRules(own, other);
     if (differs) risks.push(dmErrors.otherCollation([name, own, other]));
   }
-  if (existing === null && mayHideEmoji(column)) risks.push(dmErrors.unprintableMember([name]));
+  if (existing === null && mayHideEmoji(column) && !hasDoubtfulLiteral(column)) risks.push(dmErrors.unprintableMember([name]));
   if (column.autoIncrement === true && counterMayLag(column, target, isTiDB)) risks.push(dmErrors.counterMayLag([name]));
   return risks;
 }
@@ -133,6 +133,12 @@ function mayHideEmoji({ type, defaultSql = "" }: ColumnDefinition): boolean {
     /^(?:utf8mb4|utf16|utf32|gb18030|binary)/.test(type.charset ?? "") &&
     [defaultSql, ...(type.members ?? [])].some((text) => text.includes("?"))
   );
+}
+
+/** The copy asks the source for such a default's value, and a load warns of it. */
+export function hasDoubtfulLiteral(column: ColumnDefinition): boolean {
+  const { type, defaultSql = "" } = column;
+  return /^(?:var)?char$/.test(type.name) && type.charset !== "binary" && defaultSql.startsWith("'") && mayHideEmoji(column);
 }
 
 function counterMayLag({ name }: ColumnDefinition, { engine, indexes }: TableDefinition, isTiDB: boolean): boolean {

@@ -307,8 +307,9 @@ function defaultText({ defaultSql, type, generated, autoIncrement }: ColumnDefin
   if (isBytesType(type.name) && !isLargeType(type.name) && target !== "tidb") return bytesText(bare, type);
   const holdsBytes = isBytesType(type.name) || type.charset === "binary";
   if (holdsBytes && (/^0x|^x'|[^\0-~]/.test(bare) || (!isSameFamily && /[^ -~]|\\/.test(bare)))) return "some bytes";
-  // For an emoji, MariaDB prints a question mark and MySQL the bytes.
-  if (typeof type.charset === "string" && /^0x|\?/.test(bare)) return "some characters";
+  // For an emoji in a short text, MariaDB prints a question mark, MySQL the bytes, and Skein's SQL server the emoji.
+  const hasEmoji = !isLargeType(type.name) && /[\u{10000}-\u{10ffff}]/u.test(bare);
+  if (typeof type.charset === "string" && (hasEmoji || /^0x|\?/.test(bare))) return "some characters";
   return canonicalDefault(bare, type, "mysql").replaceAll("\\'", "''");
 }
 
