@@ -425,6 +425,14 @@ test.each([
   ]);
 });
 
+test("an insert that omits a column gets the emoji of its default in MySQL, and stops if the target has another default", async () => {
+  const table = (icon: string) => `CREATE TABLE t (id INT PRIMARY KEY, a VARCHAR(9) NOT NULL DEFAULT '${icon}',
+    b VARCHAR(9) CHARSET utf16 DEFAULT 'it''s 👎', c CHAR(1) DEFAULT '?') CHARSET utf8mb4 COLLATE utf8mb4_bin`;
+  const history = { copied: table("👍"), logged: "SET binlog_row_image = MINIMAL; INSERT t (id) VALUES (1)" };
+  await check(mariadb11, mysql8, history);
+  await check(mariadb11, mysql8, { ...history, prepared: table("x"), stopsWith: 36107 });
+});
+
 test("tables and partitions with folders of their own get those of the other family's server", async () => {
   await using folder = await mkdtempDisposable(`${tmpdir()}/skein-folder-`);
   const there = `DATA DIRECTORY '${folder.path}'`;

@@ -1,5 +1,6 @@
 /** The values of columns that an insert with a partial row image omits. Servers do log defaults that are expressions. */
-import { type ByteString, type ColumnDefinition, type ColumnType, typeFacts, type Value } from "@skein/mysql";
+import { type ByteString, type ColumnDefinition, type ColumnType, decodeText, typeFacts, type Value } from "@skein/mysql";
+import { hasDoubtfulLiteral } from "../../check/core/value-risks.ts";
 import { bytesOf } from "../../target/core/meta-tables.ts";
 
 /** The default as the row decoder would return it; undefined if only a server can work it out. */
@@ -25,9 +26,16 @@ export function defaultSqlFor(source: ColumnDefinition, target: ColumnDefinition
   // A DOUBLE would keep the digits that the source's FLOAT rounds away.
   if (type.name === "float" && target?.type.name === "double") return String(Math.fround(Number(bare(defaultSql))));
   if (bare(defaultSql) === bare(target?.defaultSql)) return "DEFAULT";
+  if (hasDoubtfulLiteral(source)) return target !== undefined && asMariadbPrints(target) === asMariadbPrints(source) ? "DEFAULT" : null;
   // A TIMESTAMP in a statement is in its session's time zone, which a definition does not keep.
   if (type.name === "timestamp") return null;
   return (defaultSql.startsWith("'") ? "_utf8mb4" : "") + bytesOf(defaultSql);
+}
+
+/** Without quotes and escapes. MySQL prints a default with an emoji in hex. */
+function asMariadbPrints({ type, defaultSql = "" }: ColumnDefinition): string {
+  const text = defaultSql.startsWith("0x") ? decodeText(Buffer.from(defaultSql.slice(2), "hex"), type.charset ?? null) : defaultSql;
+  return text.replaceAll(/['\\]/g, "").replaceAll(/[\u{10000}-\u{10ffff}]/gu, "?");
 }
 
 /** What a NOT NULL column without a default gets outside strict mode. */
