@@ -12,6 +12,7 @@ import {
 import type { SubtaskConfig } from "../config/subtask-config.ts";
 import { asCodedError, dmErrors, handlingOf, isServerFault } from "../errors.ts";
 import { binlogWords } from "../shard/core/verdict.ts";
+import { duplicateIn } from "../target/target-errors.ts";
 import { excerpt } from "./core/excerpt.ts";
 import { Operators } from "./core/operators.ts";
 import { keyOf } from "./core/table-key.ts";
@@ -83,6 +84,10 @@ function checkSqls(sqls: readonly string[], flavor: "mysql" | "mariadb"): void {
   }
 }
 
+/** Rows that were copied after a statement may break a key that the source had only for a while. */
+const refusedKeyAdvice = (where: string) =>
+  `Please keep rows that a source has too: if the source has dropped this key since, use \`dmctl binlog skip ${where}\`, or \`binlog replace\` with the rest of the statement. Otherwise remove the conflicting row from the target, then \`resume-task\`.`;
+
 /** With the place in the binlog, so that the operator can name it. */
 export function withPlace(error: unknown, current: StatementAtHand | null, subtask: Pick<SubtaskConfig, "name" | "sourceId">): unknown {
   // Unlike 36061, this is tried again.
@@ -93,8 +98,9 @@ export function withPlace(error: unknown, current: StatementAtHand | null, subta
   const place = (position: Position) => `[position: ${formatPosition(position)}, gtid-set: ${position.gtidSet?.toString() ?? ""}]`;
   // Without a source, the command would also skip what holds up the task's other sources.
   const where = binlogWords(subtask.name, subtask.sourceId, `${current.start.file}:${current.start.offset}`);
+  const advice = error.workaround === "" && duplicateIn(error) !== null ? refusedKeyAdvice : handlingOf(error.code).adviceAt;
   return error.with({
-    workaround: handlingOf(error.code).adviceAt?.(where) ?? error.workaround,
+    workaround: advice?.(where) ?? error.workaround,
     annotate: `startLocation: ${place(current.start)}, endLocation: ${place(current.event.end)}, origin SQL: [${excerpt(current.event.sql)}]`,
   });
 }

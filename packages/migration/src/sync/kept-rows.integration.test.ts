@@ -188,3 +188,11 @@ test.each(["DELETE FROM d.t", "DELETE a FROM t a", "DELETE FROM v"])(
     }
   },
 );
+
+test("a unique key that newer rows break names the command that skips it, and not only their removal", async () => {
+  const copied = "CREATE TABLE t (k INT PRIMARY KEY, v INT); INSERT t VALUES (1, 1), (2, 2)";
+  const logged = "ALTER TABLE t ADD UNIQUE u (v); ALTER TABLE t DROP KEY u; UPDATE t SET v = 1";
+  const config = await prepare(mariadb, other, { copied, logged });
+  await other.sql("UPDATE d.t SET v = 1");
+  await expect(catchUp(config)).rejects.toMatchObject({ code: 10006, workaround: expect.stringMatching(/keep rows .*binlog skip .* -b /) });
+});
