@@ -92,6 +92,12 @@ describe.each(["optimistic", "pessimistic"] as const)("%s", (shardMode) => {
     );
   });
 
+  test("an index that changes only its method arrives", async () => {
+    await rollOut(parent, alters("DROP KEY k, ADD KEY k (a) USING BTREE", "DROP PRIMARY KEY, ADD PRIMARY KEY (id) USING BTREE"));
+    const [shown] = await target.sql("SHOW CREATE TABLE s.t");
+    expect(shown?.["Create Table"]?.match(/\(`\w+`\) USING BTREE/g)).toEqual(["(`id`) USING BTREE", "(`a`) USING BTREE"]);
+  });
+
   test("a default that changes only by a collation arrives", async () => {
     const column = (collation: string) => `v INT DEFAULT (_utf8mb4'a' = _utf8mb4'A' COLLATE utf8mb4_${collation})`;
     await rollOut(`CREATE TABLE t (id INT PRIMARY KEY, ${column("bin")})`, alters(`MODIFY ${column("general_ci")}`));

@@ -29,13 +29,13 @@ export function indexOf({ indexes }: Pick<Structure, "indexes">, name: string): 
 export const hasIndex = (structure: Structure, name: string): boolean => indexOf(structure, name) !== undefined;
 
 export function isSameIndex(one: IndexDefinition, other: IndexDefinition | undefined): boolean {
-  const formOf = ({ kind, parts, invisible, comment, options = [] }: IndexDefinition) => {
+  const formOf = ({ kind, parts, using, invisible, comment, options = [] }: IndexDefinition) => {
     const texts = parts.map(({ column, expression, prefixLength, descending }) => [
       column?.toLowerCase() ?? expression,
       prefixLength,
       descending === true,
     ]);
-    return JSON.stringify([kind, texts, invisible === true, comment, options]);
+    return JSON.stringify([kind, texts, using, invisible === true, comment, options]);
   };
   return other !== undefined && formOf(one) === formOf(other);
 }
