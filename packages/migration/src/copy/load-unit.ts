@@ -350,8 +350,7 @@ class LoadUnit implements Unit {
           "moment",
           dmErrors.rowsInDoubt([name, "it has neither a key nor transactions, and the dump does not say that it was locked"]),
         );
-      // Only here is it known that the target's default comes from the printed one.
-      for (const risk of place.isNew ? defaultRisks(definition) : []) await warn(risk.detail, risk);
+      for (const risk of defaultRisks(definition, place.definition)) await warn(risk.detail, risk);
       if (isOwn || this.#flavor !== "mysql") continue;
       for (const [at, risk] of jsonRisks(definition, place.definition).entries()) await warn(`json ${at}`, risk);
     }

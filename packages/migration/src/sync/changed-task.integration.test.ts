@@ -167,11 +167,14 @@ test("under another source id, warns of the rows that it copied under the first"
   expect(await doubtsOf(config)).toMatchObject([{ code: 26113 }]);
 });
 
-test("a load reports the risks of the dump's tables, which the source may no longer have", async () => {
+test.each([
+  ["nothing", "DO 0"],
+  ["a table from a load that stopped", "CREATE TABLE d.e (id INT PRIMARY KEY, mood VARCHAR(9) DEFAULT '?') COLLATE utf8mb4_general_ci"],
+])("a load reports the risks of the dump's tables, which the source may no longer have, if the target has %s", async (_name, left) => {
   const logged = `SET NAMES utf8mb4; CREATE SEQUENCE s; CREATE TABLE g (id INT PRIMARY KEY, at TIMESTAMP NULL, day DATE AS (DATE(at)) STORED);
     CREATE TABLE e (id INT PRIMARY KEY, mood VARCHAR(9) DEFAULT '👍') CHARSET utf8mb4`;
   const usual = await prepare(mariadb, mysql, { copied: "DO 0", logged });
-  await mysql.sql("DROP DATABASE dm_meta");
+  await mysql.sql(`DROP DATABASE dm_meta; ${left}`);
   await using folder = await mkdtempDisposable(`${tmpdir()}/skein-risks-`);
   const config = { ...usual, mode: "load" as const, loader: { ...usual.loader, dir: `${folder.path}/dump` } };
   await using dump = createDumpUnit(world, config);

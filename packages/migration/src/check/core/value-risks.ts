@@ -2,6 +2,7 @@
 import type { CodedError } from "@skein/base";
 import {
   type ColumnDefinition,
+  findColumn,
   hasHiddenPeriod,
   ignoresForeignKeys,
   isRowEnd,
@@ -76,10 +77,11 @@ export function memberRisks({ schema, name }: TableDefinition, existing: TableDe
     .map((column) => dmErrors.unprintableMember([`${quoteTable(schema, name)}.${quoteIdentifier(column.name)}`]));
 }
 
-/** The same for the defaults of a table that was made from this printed definition. */
-export function defaultRisks({ schema, name, columns }: TableDefinition): CodedError[] {
+/** The same for the defaults of a table that may have been made from this printed definition, even by an earlier run. */
+export function defaultRisks({ schema, name, columns }: TableDefinition, existing: TableDefinition): CodedError[] {
   return columns
     .filter((column) => mayHideEmoji(column) && !mayHideEmoji({ ...column, defaultSql: "" }))
+    .filter((column) => findColumn(existing.columns, column.name)?.defaultSql?.includes("?") === true)
     .map((column) => dmErrors.unprintableMember([`${quoteTable(schema, name)}.${quoteIdentifier(column.name)}`]));
 }
 
