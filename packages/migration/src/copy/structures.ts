@@ -24,7 +24,7 @@ import { hasIndex, nameOf } from "../shard/core/structure.ts";
 import { outdatesPlans } from "../sync/core/outdates-plans.ts";
 import { withTargetFolders } from "../sync/core/written-statement.ts";
 import { commentVersion } from "../sync/server-defaults.ts";
-import { bytesOf, textOf } from "../target/core/meta-tables.ts";
+import { bytesOf, textLiteral, textOf } from "../target/core/meta-tables.ts";
 import { shownTable } from "../target/core/shown-table.ts";
 import { getsStricterKey, hasStricterKey } from "../target/core/stricter-keys.ts";
 import { lenientMode, strictMode, takesSameValues } from "../target/core/strictness.ts";
@@ -112,7 +112,7 @@ export async function prepareTargetTable(
     readonly isJsonExact?: boolean;
     readonly where?: RowCondition | null;
     readonly lateIndexes?: boolean;
-    /** As SQL by column, where the printed definition has others. */
+    /** By column, where the printed definition has others. */
     readonly exactDefaults?: () => Promise<ReadonlyMap<string, number | string>>;
     readonly beforeCreate?: () => Promise<void>;
     readonly referenceSystems?: () => Promise<ReadonlyMap<string, number>>;
@@ -151,7 +151,10 @@ export async function prepareTargetTable(
       const named = await withStoredKeyNames(target, withTargetFolders(sql, target.flavor), route.table, signal);
       await withFreeCheckNames(named, (text) => target.ddl(bytesOf(text), { signal, schema: route.schema }));
     }
-    const exact = exactDefaults.map(([column, value]) => `ALTER COLUMN ${quoteIdentifier(bytesOf(column))} SET DEFAULT ${value}`);
+    const exact = exactDefaults.map(
+      ([column, value]) =>
+        `ALTER COLUMN ${quoteIdentifier(bytesOf(column))} SET DEFAULT ${typeof value === "string" ? textLiteral(value) : value}`,
+    );
     if (exact.length > 0) await target.ddl(`ALTER TABLE ${name} ${exact.join(", ")}`, { signal, assignments: asInSource });
     found = await readTargetTable(target, route, signal);
   }

@@ -172,7 +172,7 @@ test.each([
   ["a table from a load that stopped", "CREATE TABLE d.e (id INT PRIMARY KEY, mood VARCHAR(9) DEFAULT '?') COLLATE utf8mb4_general_ci"],
 ])("a load reports the risks of the dump's tables, which the source may no longer have, if the target has %s", async (_name, left) => {
   const logged = `SET NAMES utf8mb4; CREATE SEQUENCE s; CREATE TABLE g (id INT PRIMARY KEY, at TIMESTAMP NULL, day DATE AS (DATE(at)) STORED);
-    CREATE TABLE e (id INT PRIMARY KEY, mood VARCHAR(9) DEFAULT '👍') CHARSET utf8mb4`;
+    CREATE TABLE e (id INT PRIMARY KEY, mood VARCHAR(9) DEFAULT '?') CHARSET utf8mb4`;
   const usual = await prepare(mariadb, mysql, { copied: "DO 0", logged });
   await mysql.sql(`DROP DATABASE dm_meta; ${left}`);
   await using folder = await mkdtempDisposable(`${tmpdir()}/skein-risks-`);

@@ -425,6 +425,16 @@ test.each([
   ]);
 });
 
+test.each([
+  ["MariaDB", () => mariadb11],
+  ["MySQL", () => mysql8],
+])("a dump gives %s the emoji of a default", async (_name, target) => {
+  const columns = "a VARCHAR(9) NOT NULL DEFAULT '''👍\\\\' COMMENT 'x', b CHAR(2) CHARSET utf16 DEFAULT '👎'";
+  await dumpAndLoad(mariadb10, target(), `CREATE TABLE t (id INT PRIMARY KEY, ${columns}) CHARSET utf8mb4`);
+  await target().sql("INSERT d.t (id) VALUES (1)");
+  expect(await target().sql("SELECT HEX(a) a, HEX(b) b FROM d.t")).toEqual([{ a: "27F09F918D5C", b: "D83DDC4E" }]);
+});
+
 test("an insert that omits a column gets the emoji of its default in MySQL, and stops if the target has another default", async () => {
   const table = (icon: string) => `CREATE TABLE t (id INT PRIMARY KEY, a VARCHAR(9) NOT NULL DEFAULT '${icon}',
     b VARCHAR(9) CHARSET utf16 DEFAULT 'it''s 👎', c CHAR(1) DEFAULT '?') CHARSET utf8mb4 COLLATE utf8mb4_bin`;

@@ -137,7 +137,7 @@ function mayHideEmoji({ type, defaultSql = "" }: ColumnDefinition): boolean {
   );
 }
 
-/** The copy asks the source for such a default's value, and a load warns of it. */
+/** The copy and a dump ask the source for such a default's value. */
 export function hasDoubtfulLiteral(column: ColumnDefinition): boolean {
   const { type, defaultSql = "" } = column;
   return /^(?:var)?char$/.test(type.name) && type.charset !== "binary" && defaultSql.startsWith("'") && mayHideEmoji(column);

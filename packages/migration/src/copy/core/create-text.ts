@@ -2,7 +2,7 @@
  * Turns the source's SHOW CREATE TABLE into a statement for a target of the same family. Reusing the text preserves features that Skein
  * does not model. Names are routed, and details that the servers omit are added.
  */
-import { type ColumnDefinition, outlineStatement, quoteIdentifier, schemaOfName, type TableDefinition } from "@skein/mysql";
+import { type ColumnDefinition, outlineStatement, quoteIdentifier, quoteText, schemaOfName, type TableDefinition } from "@skein/mysql";
 import { type NameRoutes, type PlaceName, writtenStatement } from "../../sync/core/written-statement.ts";
 
 export interface CreateTextOptions {
@@ -71,6 +71,16 @@ export function withFloatDefaults(text: string, defaults: ReadonlyMap<string, nu
   return text.replaceAll(floatDefault, (printed, head: string, name: string) => {
     const exact = defaults.get(name.replaceAll("``", "`"));
     return exact === undefined ? printed : `${head}${exact}`;
+  });
+}
+
+const textDefault = /^( {2}`((?:[^`]|``)+)` (?:var)?char\([^'\n]*? DEFAULT )'(?:[^'\\]|''|\\.)*'/gm;
+
+/** Puts exact defaults in place of the printed ones, which have `?` for an emoji. */
+export function withEmojiDefaults(text: string, defaults: ReadonlyMap<string, string>): string {
+  return text.replaceAll(textDefault, (printed, head: string, name: string) => {
+    const exact = defaults.get(name.replaceAll("``", "`"));
+    return exact === undefined ? printed : `${head}${quoteText(exact)}`;
   });
 }
 
