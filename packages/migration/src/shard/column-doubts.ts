@@ -1,6 +1,7 @@
 /** Columns whose values in a merged table may not be those that each shard computed. */
 import { quoteIdentifier, type TableDefinition } from "@skein/mysql";
 import { dmErrors } from "../errors.ts";
+import { mayBeSameText } from "../sync/core/column-defaults.ts";
 import type { DdlHandlerOptions } from "../sync/ddl-options.ts";
 import { type TableRef, tableName } from "./core/group.ts";
 import { addedClockColumns, columnOf, fillsAlike, nameOf, readsClock, rezonedColumns } from "./core/structure.ts";
@@ -22,7 +23,7 @@ export async function columnsWithOtherDefault(
   const target = await tables.presentTargetDefinition(to.schema, to.table, signal);
   return added.flatMap((column) => {
     const there = target === null ? undefined : columnOf(target, nameOf(column));
-    return there === undefined || readsClock(column) || fillsAlike(column, there) ? [] : column.name;
+    return there === undefined || readsClock(column) || fillsAlike(column, there) || mayBeSameText(column, there) ? [] : column.name;
   });
 }
 

@@ -76,6 +76,7 @@ describe.each(["optimistic", "pessimistic"] as const)("%s", (shardMode) => {
     alters("ALTER a SET DEFAULT 2", "ALTER a SET DEFAULT 1"),
     alters("MODIFY b INT COMMENT 'x'", "MODIFY b INT COMMENT 'y'"),
     alters("ADD c INT DEFAULT (a*2)"),
+    alters("ADD c VARCHAR(9) CHARSET utf8mb4 DEFAULT '👍'"),
     alters("ADD c INT", "ALTER c SET DEFAULT 1, ALTER b SET DEFAULT 4", "DROP b"),
     `CREATE TABLE _t_new LIKE t; ALTER TABLE _t_new ADD c INT;
       CREATE TRIGGER pt_osc_s#_t_del AFTER DELETE ON t FOR EACH ROW DELETE FROM _t_new WHERE id = OLD.id;

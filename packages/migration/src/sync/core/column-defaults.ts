@@ -26,15 +26,22 @@ export function defaultSqlFor(source: ColumnDefinition, target: ColumnDefinition
   // A DOUBLE would keep the digits that the source's FLOAT rounds away.
   if (type.name === "float" && target?.type.name === "double") return String(Math.fround(Number(bare(defaultSql))));
   if (bare(defaultSql) === bare(target?.defaultSql)) return "DEFAULT";
-  if (hasDoubtfulLiteral(source)) return target !== undefined && asMariadbPrints(target) === asMariadbPrints(source) ? "DEFAULT" : null;
+  if (hasDoubtfulLiteral(source)) return target !== undefined && mayBeSameText(source, target) ? "DEFAULT" : null;
   // A TIMESTAMP in a statement is in its session's time zone, which a definition does not keep.
   if (type.name === "timestamp") return null;
   return (defaultSql.startsWith("'") ? "_utf8mb4" : "") + bytesOf(defaultSql);
 }
 
+/** Whether two defaults have emoji or question marks in the same places, and are otherwise equal. */
+export function mayBeSameText(one: ColumnDefinition, other: ColumnDefinition): boolean {
+  const printed = asMariadbPrints(one);
+  return printed.includes("?") && printed === asMariadbPrints(other);
+}
+
 /** Without quotes and escapes. MySQL prints a default with an emoji in hex. */
 function asMariadbPrints({ type, defaultSql = "" }: ColumnDefinition): string {
-  const text = defaultSql.startsWith("0x") ? decodeText(Buffer.from(defaultSql.slice(2), "hex"), type.charset ?? null) : defaultSql;
+  const isHexText = defaultSql.startsWith("0x") && typeof type.charset === "string";
+  const text = isHexText ? decodeText(Buffer.from(defaultSql.slice(2), "hex"), type.charset) : defaultSql;
   return text.replaceAll(/['\\]/g, "").replaceAll(/[\u{10000}-\u{10ffff}]/gu, "?");
 }
 
