@@ -247,7 +247,7 @@ test("a database that keeps the target's collation is reported, and one that got
 
 test("between versions of MySQL, a default with a division is reported", async () => {
   const config = await prepare(mysql8, mysql9, { copied: oneRow, logged: "ALTER TABLE t ADD q DOUBLE DEFAULT (a / 3)" });
-  expect(await doubtsOf(config)).toMatchObject([{ code: 36173 }]);
+  expect(await doubtsOf(config)).toMatchObject([{ code: 36173 }, { code: 26135 }]);
 });
 
 test("tables that MySQL cannot have fail the precheck by name, unless the target has them", async () => {

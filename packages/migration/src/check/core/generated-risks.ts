@@ -57,10 +57,11 @@ export function versionRisks(
   const table = quoteTable(source.schema, source.name);
   const hasChanged = (column: Computed) => {
     const { dependsOnVersion, comparesByDefault } = conversionsOf(column, columns);
-    return from.flavor === "mysql" ? dependsOnVersion : comparesByDefault || changedInMariadb.test(codeOf(column));
+    // MySQL 8.0 keeps more digits of a quotient than 9.7.
+    if (from.flavor === "mysql") return dependsOnVersion || codeOf(column).includes("/");
+    return comparesByDefault || changedInMariadb.test(codeOf(column));
   };
-  const isOtherCheck = (expression: string) =>
-    hasChanged(computed(expression)) || (from.flavor === "mysql" && codeOf(computed(expression)).includes("/"));
+  const isOtherCheck = (expression: string) => hasChanged(computed(expression));
   const writes = [
     ...checks.filter(({ expression }) => isOtherCheck(expression)).map(({ name }) => `check ${name} may accept other rows`),
     ...columns.flatMap(({ name, type, check, defaultSql }) => [

@@ -170,6 +170,9 @@ test.each([
 test.each([
   ["TEXT AS (`t` + 0)", 1],
   ["TEXT AS (md5(`n` * `n`))", 1],
+  ["DOUBLE AS (`n` / 6)", 1],
+  ["DOUBLE DEFAULT (`n` / 6)", 1],
+  ["INT AS (json_length(`j`, '$.a/b'))", 0],
   ["INT AS (year(`y`))", 1],
   ["YEAR AS (`d`)", 1],
   ["TEXT AS (left(`j`, locate(_utf8mb4' ', `j`) - 1))", 1],
