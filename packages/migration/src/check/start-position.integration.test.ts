@@ -26,3 +26,17 @@ test.each([
   expect(await problems(partial)).toEqual([{ severity: "warn", short_error: expect.stringContaining(`nothing of ${origin},`) }]);
   expect(await problems(whole)).toEqual([]);
 });
+
+test("a start time among changes that the source got from a primary is warned of", async () => {
+  await using server = await startMariadb(world);
+  const subtask = testSubtask(server, server);
+  await using connection = await open(world, subtask.from, "upstream", never);
+  const source = await readSource(subtask, connection, never);
+  await server.sql("SET timestamp = 2100000000; CREATE DATABASE a; SET server_id = 77, timestamp = 2100000060; CREATE DATABASE b");
+  const problems = (seconds: number) => {
+    const startTime = new Date(seconds * 1000).toISOString().replace(".000", "");
+    return positionProblems(world, source, { meta: null, startTime }, never);
+  };
+  expect(await problems(2_100_000_000)).toEqual([]);
+  expect(await problems(2_100_000_030)).toEqual([{ severity: "warn", short_error: expect.stringContaining("by its lag") }]);
+});

@@ -12,6 +12,9 @@ const positionTimeMsMax = 15_000;
 /** To look a time up, two binlog files are read through. */
 const startTimeMsMax = 5 * 60_000;
 
+const primarysTimes =
+  "the source has logged changes of another server, with that server's times: if the target's rows were taken from this replica, start earlier by its lag at that time, or use `meta`";
+
 export async function positionProblems(
   world: World,
   { subtask, connection }: Source,
@@ -24,8 +27,8 @@ export async function positionProblems(
     const endpoint = endpointOf(subtask.from);
     const serverId = 429_496_729 + world.random.below(100_000);
     if (startTime !== "") {
-      await positionAtTime(world, startTime, { connection, endpoint, serverId, retryCountMax: 0 }, limit.signal);
-      return [];
+      const { hasOthersTimes } = await positionAtTime(world, startTime, { connection, endpoint, serverId, retryCountMax: 0 }, limit.signal);
+      return hasOthersTimes ? warn(primarysTimes) : [];
     }
     if (meta === null) return [];
     const gtidSet = meta.binlogGtid === "" || !subtask.enableGtid ? null : parseGtidSet(meta.binlogGtid, connection.flavor);

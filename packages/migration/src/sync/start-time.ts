@@ -19,14 +19,14 @@ export interface StartTimeSource {
 
 /**
  * A time before the oldest file gives that file's head, and says so. Throws 20057 when nothing is that late, and for an invalid time; what
- * the source refuses is thrown as the binlog stream throws it.
+ * the source refuses is thrown as the binlog stream throws it. `hasOthersTimes`: the source was a replica, which logs its primary's times.
  */
 export async function positionAtTime(
   world: World,
   startTime: string,
   { connection, endpoint, serverId, retryCountMax }: StartTimeSource,
   signal: AbortSignal,
-): Promise<{ readonly position: Position; readonly isEarliest: boolean }> {
+): Promise<{ readonly position: Position; readonly isEarliest: boolean; readonly hasOthersTimes: boolean }> {
   const read = (start: Position) =>
     openBinlogStream(world, endpoint, {
       serverId,
@@ -60,33 +60,36 @@ export async function positionAtTime(
     if (position !== null) low = earlier;
     if (hasOlder) break;
   }
-  const { position } = await firstSince(seconds, headOf(files[low] ?? ""), read);
+  const { position, origins } = await firstSince(seconds, headOf(files[low] ?? ""), read);
   if (position === null) throw dmErrors.startTimeTooLate([startTime]);
-  return { position, isEarliest };
+  const own = Number((await connection.query("SELECT @@server_id", signal)).rows[0]?.[0]);
+  return { position, isEarliest, hasOthersTimes: origins.values().some((id) => id !== own) };
 }
 
-/** Where the first transaction begins that is not older, if one comes before `endFile`, and whether older ones were passed. */
+/** Where the first transaction begins that is not older, if one comes before `endFile`, whether older ones were passed, and from which servers. */
 async function firstSince(
   seconds: number,
   start: Position,
   read: (start: Position) => AsyncIterable<readonly BinlogEvent[]>,
   endFile?: string,
-): Promise<{ readonly position: Position | null; readonly hasOlder: boolean }> {
+): Promise<{ readonly position: Position | null; readonly hasOlder: boolean; readonly origins: ReadonlySet<number> }> {
+  const origins = new Set<number>();
   let boundary = start;
   let hasOlder = false;
   let hasCommitTime = false;
   for await (const events of read(start)) {
     for (const event of events) {
-      if (event.end.file === endFile) return { position: null, hasOlder };
+      if (event.end.file === endFile) return { position: null, hasOlder, origins };
+      if (event.kind === "gtid") origins.add(event.serverId);
       const isHead = event.kind === "format" || event.kind === "rotate" || event.kind === "previousGtids";
       const counts = event.kind === "gtid" || !(isHead || hasCommitTime);
-      if (counts && loggedSeconds(event) >= seconds) return { position: boundary, hasOlder };
+      if (counts && loggedSeconds(event) >= seconds) return { position: boundary, hasOlder, origins };
       if (event.kind === "gtid") hasCommitTime = committedSeconds(event) > 0;
       if (event.endsTransaction || event.kind === "previousGtids") boundary = event.end;
       hasOlder ||= event.kind === "gtid" || event.kind === "query";
     }
   }
-  return { position: null, hasOlder };
+  return { position: null, hasOlder, origins };
 }
 
 /** Events have the time at which their statement began, or one that the session has set. MySQL's GTID event also has the commit's. */
