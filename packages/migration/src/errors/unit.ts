@@ -490,7 +490,7 @@ export const unitErrors = {
   comparedRowsDiffer: syncUnit(
     36174,
     (table: string, count: number, first: string) => `rows of ${table} differ in the target (${count} found), such as ${first}`,
-    "Please run `validation repair --all-rows`, and read its plan: it also deletes rows that others wrote to the target. If the tables are meant to differ, set `compare-rows: false`.",
+    "Please run `validation repair --all-rows`, and read its plan: it also deletes rows that others wrote to the target. A generated column that differs must first become a plain one there. If the tables are meant to differ, set `compare-rows: false`.",
     { level: "medium" },
   ),
   filterDisagrees: syncUnit(
