@@ -27,8 +27,9 @@ export async function positionProblems(
     const endpoint = endpointOf(subtask.from);
     const serverId = 429_496_729 + world.random.below(100_000);
     if (startTime !== "") {
-      const { hasOthersTimes } = await positionAtTime(world, startTime, { connection, endpoint, serverId, retryCountMax: 0 }, limit.signal);
-      return hasOthersTimes ? warn(primarysTimes) : [];
+      const { origins } = await positionAtTime(world, startTime, { connection, endpoint, serverId, retryCountMax: 0 }, limit.signal);
+      const own = Number((await connection.query("SELECT @@server_id", limit.signal)).rows[0]?.[0]);
+      return origins.values().some((id) => id !== own) ? warn(primarysTimes) : [];
     }
     if (meta === null) return [];
     const gtidSet = meta.binlogGtid === "" || !subtask.enableGtid ? null : parseGtidSet(meta.binlogGtid, connection.flavor);

@@ -19,14 +19,14 @@ export interface StartTimeSource {
 
 /**
  * A time before the oldest file gives that file's head, and says so. Throws 20057 when nothing is that late, and for an invalid time; what
- * the source refuses is thrown as the binlog stream throws it. `hasOthersTimes`: the source was a replica, which logs its primary's times.
+ * the source refuses is thrown as the binlog stream throws it. `origins`: the server ids of that transaction and those before it in its file.
  */
 export async function positionAtTime(
   world: World,
   startTime: string,
   { connection, endpoint, serverId, retryCountMax }: StartTimeSource,
   signal: AbortSignal,
-): Promise<{ readonly position: Position; readonly isEarliest: boolean; readonly hasOthersTimes: boolean }> {
+): Promise<{ readonly position: Position; readonly isEarliest: boolean; readonly origins: ReadonlySet<number> }> {
   const read = (start: Position) =>
     openBinlogStream(world, endpoint, {
       serverId,
@@ -62,8 +62,7 @@ export async function positionAtTime(
   }
   const { position, origins } = await firstSince(seconds, headOf(files[low] ?? ""), read);
   if (position === null) throw dmErrors.startTimeTooLate([startTime]);
-  const own = Number((await connection.query("SELECT @@server_id", signal)).rows[0]?.[0]);
-  return { position, isEarliest, hasOthersTimes: origins.values().some((id) => id !== own) };
+  return { position, isEarliest, origins };
 }
 
 /** Where the first transaction begins that is not older, if one comes before `endFile`, whether older ones were passed, and from which servers. */
