@@ -47,7 +47,8 @@ export async function executeRebuilt(
   // MySQL needs a default schema to report a function that generated columns cannot use (MD5).
   const schema = /^(?:createTable|alterTable|createIndex)$/.test(routed.kind) ? (tables[0]?.schema ?? "") : "";
   const exchanged = routed.kind === "alterTable" ? routed.changes.find((change) => change.kind === "exchangePartition")?.table : undefined;
-  const named = routed.kind === "createTable" ? await withStoredKeyNames(target, sql, routed.table.name, signal) : sql;
+  const placed = withTargetFolders(sql, target.flavor);
+  const named = routed.kind === "createTable" ? await withStoredKeyNames(target, placed, routed.table.name, signal) : placed;
   const outcome = await steps.run(
     {
       tables,
@@ -56,9 +57,7 @@ export async function executeRebuilt(
       execute: (hasRun) => {
         const running = { signal, schema, hasRun, expects: wasThereErrors };
         const run = (session: readonly string[]) =>
-          withFreeCheckNames(named, (text) =>
-            target.ddl(bytesOf(withTargetFolders(text, target.flavor)), { ...running, assignments: session }),
-          );
+          withFreeCheckNames(named, (text) => target.ddl(bytesOf(text), { ...running, assignments: session }));
         return flavor === "mysql" && dialect === "mariadb" ? runInMariadb(target, routed, assignments, run, signal) : run(assignments);
       },
     },
