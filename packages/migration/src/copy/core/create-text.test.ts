@@ -38,5 +38,5 @@ test("the source's folder is left out, but not a string that looks like one", ()
     without: new Set(),
     referenceSystems: new Map(),
   });
-  expect(written?.text.trimEnd()).toBe(table);
+  expect(written?.text).toBe(table.padEnd(source.length));
 });
