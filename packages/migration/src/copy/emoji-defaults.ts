@@ -1,6 +1,7 @@
 /** MariaDB prints an emoji in a column's default as `?`, so a table made from that text would have another default. */
 import { type Connection, quoteIdentifier, type TableDefinition } from "@skein/mysql";
 import { hasDoubtfulLiteral } from "../check/core/value-risks.ts";
+import { hasEmoji } from "../target/core/emoji.ts";
 import { bytesOf } from "../target/core/meta-tables.ts";
 import { sourceTable } from "./source.ts";
 
@@ -17,7 +18,7 @@ export async function exactEmojiDefaults(
     await connection.query(`SELECT 1 FROM ${sourceTable(schema, name)} WHERE LENGTH(@skein_text := ${value}) > 0 LIMIT 1`, signal);
     const hex = (await connection.query("SELECT @skein_text", signal)).rows[0]?.[0] ?? "";
     const text = Buffer.from(hex, "hex").toString();
-    if (/[\u{10000}-\u{10ffff}]/u.test(text)) exact.set(column, text);
+    if (hasEmoji(text)) exact.set(column, text);
   }
   return exact;
 }

@@ -1,6 +1,7 @@
 /** The values of columns that an insert with a partial row image omits. Servers do log defaults that are expressions. */
 import { type ByteString, type ColumnDefinition, type ColumnType, decodeText, typeFacts, type Value } from "@skein/mysql";
 import { hasDoubtfulLiteral } from "../../check/core/value-risks.ts";
+import { withEmojiLost } from "../../target/core/emoji.ts";
 import { bytesOf } from "../../target/core/meta-tables.ts";
 
 /** The default as the row decoder would return it; undefined if only a server can work it out. */
@@ -42,7 +43,7 @@ export function mayBeSameText(one: ColumnDefinition, other: ColumnDefinition): b
 function asMariadbPrints({ type, defaultSql = "" }: ColumnDefinition): string {
   const isHexText = defaultSql.startsWith("0x") && typeof type.charset === "string";
   const text = isHexText ? decodeText(Buffer.from(defaultSql.slice(2), "hex"), type.charset) : defaultSql;
-  return text.replaceAll(/['\\]/g, "").replaceAll(/[\u{10000}-\u{10ffff}]/gu, "?");
+  return withEmojiLost(text.replaceAll(/['\\]/g, ""));
 }
 
 /** What a NOT NULL column without a default gets outside strict mode. */

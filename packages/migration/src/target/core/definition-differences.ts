@@ -28,6 +28,7 @@ import {
 import { mentions } from "../../check/core/dependencies.ts";
 import type { Router } from "../../filter/core/router.ts";
 import { isCascading } from "../../sync/core/foreign-key-roles.ts";
+import { hasEmoji } from "./emoji.ts";
 import { hashedPartitions, partitionBounds } from "./partition-bounds.ts";
 import { maskRemotePassword } from "./remote-password.ts";
 import { jsonCheckedColumn } from "./shown-table.ts";
@@ -308,8 +309,8 @@ function defaultText({ defaultSql, type, generated, autoIncrement }: ColumnDefin
   const holdsBytes = isBytesType(type.name) || type.charset === "binary";
   if (holdsBytes && (/^0x|^x'|[^\0-~]/.test(bare) || (!isSameFamily && /[^ -~]|\\/.test(bare)))) return "some bytes";
   // For an emoji in a short text, MariaDB prints a question mark, MySQL the bytes, and Skein's SQL server the emoji.
-  const hasEmoji = !isLargeType(type.name) && /[\u{10000}-\u{10ffff}]/u.test(bare);
-  if (typeof type.charset === "string" && (hasEmoji || /^0x|\?/.test(bare))) return "some characters";
+  const showsEmoji = !isLargeType(type.name) && hasEmoji(bare);
+  if (typeof type.charset === "string" && (showsEmoji || /^0x|\?/.test(bare))) return "some characters";
   return canonicalDefault(bare, type, "mysql").replaceAll("\\'", "''");
 }
 
