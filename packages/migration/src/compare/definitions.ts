@@ -1,7 +1,17 @@
 /** Compares a table as the source and the target show it now. Their sessions must be in "bytes" mode and one time zone. */
 import { type CodedError, isCodedError } from "@skein/base";
-import { type Connection, outlineStatement, parseCreateTable, quoteTable, renameInText, type TableDefinition } from "@skein/mysql";
-import { exactFloatDefaults } from "../copy/float-defaults.ts";
+import {
+  type Connection,
+  findColumn,
+  outlineStatement,
+  parseCreateTable,
+  quoteTable,
+  quoteText,
+  renameInText,
+  type TableDefinition,
+} from "@skein/mysql";
+import type { ExactDefaults } from "../copy/core/create-text.ts";
+import { readExactDefaults } from "../copy/exact-defaults.ts";
 import { dmErrors } from "../errors.ts";
 import { withoutExtracted } from "../extracted/core/columns.ts";
 import { type Router, withRoutedKeys } from "../filter/core/router.ts";
@@ -14,6 +24,7 @@ import {
   keyOrderDifferences,
   parentDifferences,
 } from "../target/core/definition-differences.ts";
+import { hasEmoji, isShortText, printedText } from "../target/core/emoji.ts";
 import { bytesOf } from "../target/core/meta-tables.ts";
 import { shownTable, tableText } from "../target/core/shown-table.ts";
 import { nullWhenClosed } from "../target/target-errors.ts";
@@ -23,7 +34,7 @@ export interface Shown {
   readonly text: string;
   readonly definition: TableDefinition;
   /** Null if the server does not tell. */
-  readonly floatDefaults: ReadonlyMap<string, number> | null;
+  readonly exactDefaults: ExactDefaults | null;
 }
 
 export interface ComparedDefinition {
@@ -61,7 +72,7 @@ export async function compareDefinition(
     ...parentDifferences(withRoutedKeys(own.definition, router), there, foldName),
     ...crossShardCascades(own.definition, other.definition, router),
   );
-  if (differences.length === 0) differences.push(...floatDifferences(own, other));
+  if (differences.length === 0) differences.push(...unprintedDifferences(own, other));
   // Each family sorts keys by its own rules.
   if (differences.length === 0 && own.flavor === target.flavor && !target.isTiDB)
     differences.push(...keyOrderDifferences(own.text, other.text));
@@ -78,15 +89,23 @@ function withRoutedSequences({ flavor, text, definition }: Shown, router: Router
   return parseCreateTable(routed, { flavor, schema: definition.schema });
 }
 
-/** In the digits that servers do not print. */
-function floatDifferences({ floatDefaults: own }: Shown, { floatDefaults: other }: Shown): string[] {
-  if (own === null || other === null) return [];
-  return [...new Set([...own.keys(), ...other.keys()])]
-    .filter((column) => own.get(column) !== other.get(column))
-    .map(
-      (column) =>
-        `column ${column}: default is ${own.get(column) ?? "rounded"} in the source and ${other.get(column) ?? "rounded"} in the target`,
-    );
+/** In the digits and characters of defaults that servers do not print. */
+function unprintedDifferences(source: Shown, target: Shown): string[] {
+  if (source.exactDefaults === null || target.exactDefaults === null) return [];
+  return source.definition.columns.flatMap(({ name, type }) => {
+    const [own, other] = [exactDefault(source, name), exactDefault(target, name)];
+    if (own === null || other === null || own === other || (type.name !== "float" && !hasEmoji(own + other))) return [];
+    return `column ${name}: default is ${own} in the source and ${other} in the target`;
+  });
+}
+
+/** Null unless it is a literal of a FLOAT or a short text. */
+function exactDefault({ definition, exactDefaults }: Shown, name: string): string | null {
+  const exact = exactDefaults?.get(name);
+  const column = findColumn(definition.columns, name);
+  if (column?.type.name === "float") return String(exact ?? "rounded");
+  if (column === undefined || !isShortText(column) || !/^(?:'|0x)/.test(column.defaultSql ?? "")) return null;
+  return quoteText(String(exact ?? printedText(column)));
 }
 
 /** Null for a view, a table that is gone, or one that cannot be read. */
@@ -103,6 +122,6 @@ export async function showTable(server: Connection, { schema, name }: PlaceName,
     if (isCodedError(error)) return null;
     throw error;
   }
-  const floatDefaults = await exactFloatDefaults(server, definition, signal).catch(nullWhenClosed);
-  return { flavor: server.flavor, text, definition, floatDefaults };
+  const exactDefaults = await readExactDefaults(server, definition, signal).catch(nullWhenClosed);
+  return { flavor: server.flavor, text, definition, exactDefaults };
 }

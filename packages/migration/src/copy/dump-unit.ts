@@ -14,7 +14,7 @@ import type { Landmark } from "../target/checkpoint-store.ts";
 import { bytesOf } from "../target/core/meta-tables.ts";
 import type { Pace, Unit, UnitStatus } from "../unit.ts";
 import { copyColumns } from "./core/columns.ts";
-import { withEmojiDefaults, withFloatDefaults, withReferenceSystems } from "./core/create-text.ts";
+import { withExactDefaults, withReferenceSystems } from "./core/create-text.ts";
 import { dataSummary, dumpFileName, formatMetadata } from "./core/dump-files.ts";
 import { createRowEncoder } from "./core/encode-rows.ts";
 import { argumentsOf, askedTables, type DumperArguments } from "./core/extra-args.ts";
@@ -22,8 +22,7 @@ import { etaSeconds, openTotal, RateMeter } from "./core/rate.ts";
 import { hasRowsWithoutTransactions } from "./core/row-rules.ts";
 import { definitionToDump, refuseChangedTables } from "./dump-changes.ts";
 import type { DumpFolder, DumpWriter } from "./dump-folder.ts";
-import { exactEmojiDefaults } from "./emoji-defaults.ts";
-import { exactFloatDefaults } from "./float-defaults.ts";
+import { readExactDefaults } from "./exact-defaults.ts";
 import { openDumpFolder } from "./open-dump-folder.ts";
 import { readDefinitions } from "./read-definitions.ts";
 import { type RowCondition, readRowCondition, streamWhere } from "./row-condition.ts";
@@ -213,8 +212,7 @@ class DumpUnit implements Unit {
       return;
     }
     const source = definitionToDump(this.#definitions.get(listed) ?? present, present);
-    const withFloats = withFloatDefaults(source.create, await exactFloatDefaults(connection, source.definition, signal));
-    const exact = withEmojiDefaults(withFloats, await exactEmojiDefaults(connection, source.definition, signal));
+    const exact = withExactDefaults(source.create, await readExactDefaults(connection, source.definition, signal));
     const create = withReferenceSystems(exact, await referenceSystems(connection, source, signal));
     await folder.write(dumpFileName({ kind: "table", schema, table }), `${fileHead}SET FOREIGN_KEY_CHECKS=0;\n${create};\n`);
     if (kind === "merge") return; // its rows are those of other tables

@@ -36,7 +36,7 @@ import { takeTurn } from "../target/take-turn.ts";
 import type { Target } from "../target/target.ts";
 import { duplicateIn, isMissingTable, refusalIn } from "../target/target-errors.ts";
 import { type CopyColumns, copyColumns } from "./core/columns.ts";
-import { createText } from "./core/create-text.ts";
+import { createText, type ExactDefaults } from "./core/create-text.ts";
 import { addIndexes, lateIndexes, withoutIndexes } from "./core/late-indexes.ts";
 import { takesOnlyInserts } from "./core/row-rules.ts";
 import type { RowCondition } from "./row-condition.ts";
@@ -112,8 +112,7 @@ export async function prepareTargetTable(
     readonly isJsonExact?: boolean;
     readonly where?: RowCondition | null;
     readonly lateIndexes?: boolean;
-    /** By column, where the printed definition has others. */
-    readonly exactDefaults?: () => Promise<ReadonlyMap<string, number | string>>;
+    readonly exactDefaults?: () => Promise<ExactDefaults>;
     readonly beforeCreate?: () => Promise<void>;
     readonly referenceSystems?: () => Promise<ReadonlyMap<string, number>>;
   },

@@ -12,9 +12,8 @@ import { type CopyRun, type CopyTable, isMerged, move, referenceKey, saveRow, sh
 import { lacksTransactions } from "./core/row-rules.ts";
 import { isRead } from "./core/table-state.ts";
 import { mayDoubleRows, warnOfDoubledRows } from "./doubled-rows.ts";
-import { exactEmojiDefaults } from "./emoji-defaults.ts";
 import { emptiedTables } from "./emptied-tables.ts";
-import { exactFloatDefaults } from "./float-defaults.ts";
+import { readExactDefaults } from "./exact-defaults.ts";
 import { finishFullText } from "./full-text.ts";
 import { markOutdatedNeighbours, misfitKeyErrors } from "./outdated-neighbours.ts";
 import { listSchemas, nextNumberOf, readSchema, referenceSystems, type SourceDefinition } from "./source.ts";
@@ -98,11 +97,7 @@ export async function makePlace(
   );
   // If another family refuses an index on a generated column, it must say so before the rows are copied.
   const mayBeRefused = run.flavor !== run.target.flavor && source.definition.columns.some(({ generated }) => generated !== undefined);
-  const readDefaults = async () =>
-    new Map<string, number | string>([
-      ...(await exactFloatDefaults(connection, source.definition, signal)),
-      ...(await exactEmojiDefaults(connection, source.definition, signal)),
-    ]);
+  const readDefaults = () => readExactDefaults(connection, source.definition, signal);
   const prepare = () =>
     prepareTargetTable(run.target, source, table.route, signal, {
       flavor: run.flavor,

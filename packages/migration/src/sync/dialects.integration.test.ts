@@ -435,6 +435,21 @@ test.each([
   expect(await target().sql("SELECT HEX(a) a, HEX(b) b FROM d.t")).toEqual([{ a: "27F09F918D5C", b: "D83DDC4E" }]);
 });
 
+test.each([
+  ["MariaDB", () => [mariadb10, mariadb11] as const],
+  ["MariaDB and MySQL", () => [mariadb11, mysql9] as const],
+  ["MySQL and MariaDB", () => [mysql8, mariadb10] as const],
+  ["MySQL", () => [mysql9, mysql8] as const],
+])("the emoji of defaults are compared in %s", async (_name, pair) => {
+  const table = (a: string, b: string) => `CREATE TABLE t (id INT PRIMARY KEY, a VARCHAR(9) DEFAULT '${a}', f FLOAT DEFAULT 1234567,
+    b CHAR(2) CHARSET utf16 COLLATE utf16_bin DEFAULT '${b}', same VARCHAR(9) DEFAULT 'it''s 👍?') CHARSET utf8mb4 COLLATE utf8mb4_bin`;
+  const config = await prepare(...pair(), { prepared: table("?", "👎"), copied: table("👍", "👍"), logged: "DO 0" });
+  const differences = (await warningsOf(config)).filter(({ code }) => code === 26107).map(({ detail }) => detail);
+  expect(differences).toEqual([
+    "the definition of `d`.`t` differs in the target: column a: default is '👍' in the source and '?' in the target; column b: default is '👍' in the source and '👎' in the target",
+  ]);
+});
+
 test("an insert that omits a column gets the emoji of its default in MySQL, and stops if the target has another default", async () => {
   const table = (icon: string) => `CREATE TABLE t (id INT PRIMARY KEY, a VARCHAR(9) NOT NULL DEFAULT '${icon}',
     b VARCHAR(9) CHARSET utf16 DEFAULT 'it''s 👎', c CHAR(1) DEFAULT '?') CHARSET utf8mb4 COLLATE utf8mb4_bin`;
@@ -456,7 +471,10 @@ test("tables and partitions with folders of their own get those of the other fam
 test("the emoji that MariaDB's CREATE TABLE … SELECT loses in a default is reported", async () => {
   const logged = "CREATE TABLE t (s CHAR(1) CHARSET utf8mb4 DEFAULT '👍'); CREATE TABLE u SELECT * FROM t";
   const warnings = await doubtsOf(await prepare(mariadb10, mariadb11, { copied: "", logged }));
-  expect(warnings).toMatchObject([{ code: 26102, detail: expect.stringContaining("`d`.`u`.`s`") }]);
+  expect(warnings).toMatchObject([
+    { code: 26107, detail: expect.stringContaining("column s: default is '👍' in the source and '?' in the target") },
+    { code: 26102, detail: expect.stringContaining("`d`.`u`.`s`") },
+  ]);
 });
 
 describe("the index that a copied foreign key has brought", () => {

@@ -12,6 +12,7 @@ import {
 } from "@skein/mysql";
 import { dmErrors } from "../../errors.ts";
 import { isCascading } from "../../sync/core/foreign-key-roles.ts";
+import { hasDoubtfulLiteral, mayHideEmoji } from "../../target/core/emoji.ts";
 import { hasOtherRules } from "./collation-risks.ts";
 import { losesPadding, mentions } from "./dependencies.ts";
 import { generatedRisks } from "./generated-risks.ts";
@@ -127,20 +128,6 @@ export function jsonRisks({ schema, name, columns }: TableDefinition, existing: 
 
 function isCascaded({ name }: ColumnDefinition, { foreignKeys }: TableDefinition): boolean {
   return foreignKeys.some(({ columns, onDelete, onUpdate }) => columns.includes(name) && isCascading([onDelete, onUpdate]));
-}
-
-/** Servers print definitions in three-byte UTF-8, with `?` for any other character. */
-function mayHideEmoji({ type, defaultSql = "" }: ColumnDefinition): boolean {
-  return (
-    /^(?:utf8mb4|utf16|utf32|gb18030|binary)/.test(type.charset ?? "") &&
-    [defaultSql, ...(type.members ?? [])].some((text) => text.includes("?"))
-  );
-}
-
-/** The copy and a dump ask the source for such a default's value. */
-export function hasDoubtfulLiteral(column: ColumnDefinition): boolean {
-  const { type, defaultSql = "" } = column;
-  return /^(?:var)?char$/.test(type.name) && type.charset !== "binary" && defaultSql.startsWith("'") && mayHideEmoji(column);
 }
 
 function counterMayLag({ name }: ColumnDefinition, { engine, indexes }: TableDefinition, isTiDB: boolean): boolean {

@@ -64,27 +64,21 @@ export function withReferenceSystems(text: string, systems: ReadonlyMap<string, 
   });
 }
 
+/** By column, where the printed default is rounded or lacks an emoji. */
+export type ExactDefaults = ReadonlyMap<string, number | string>;
+
 const floatDefault = /^( {2}`((?:[^`]|``)+)` float(?!\()[^'\n]*? DEFAULT )'?([-+.\de]+)'?/gm;
-
-/** Puts exact defaults of FLOAT columns in place of the printed ones, which have six digits. */
-export function withFloatDefaults(text: string, defaults: ReadonlyMap<string, number>): string {
-  return text.replaceAll(floatDefault, (printed, head: string, name: string) => {
-    const exact = defaults.get(name.replaceAll("``", "`"));
-    return exact === undefined ? printed : `${head}${exact}`;
-  });
-}
-
 const textDefault = /^( {2}`((?:[^`]|``)+)` (?:var)?char\([^'\n]*? DEFAULT )'(?:[^'\\]|''|\\.)*'/gm;
 
-/** Puts exact defaults in place of the printed ones, which have `?` for an emoji. */
-export function withEmojiDefaults(text: string, defaults: ReadonlyMap<string, string>): string {
-  return text.replaceAll(textDefault, (printed, head: string, name: string) => {
+export function withExactDefaults(text: string, defaults: ExactDefaults): string {
+  const replace = (printed: string, head: string, name: string) => {
     const exact = defaults.get(name.replaceAll("``", "`"));
-    return exact === undefined ? printed : `${head}${quoteText(exact)}`;
-  });
+    return exact === undefined ? printed : `${head}${typeof exact === "string" ? quoteText(exact) : exact}`;
+  };
+  return text.replaceAll(floatDefault, replace).replaceAll(textDefault, replace);
 }
 
-/** Those that `withFloatDefaults` has put into the text. */
+/** Those that `withExactDefaults` has put into the text. */
 export function floatDefaultsIn(text: string): ReadonlyMap<string, number> {
   const all = [...text.matchAll(floatDefault)].map(([, , name = "", value]) => [name.replaceAll("``", "`"), Number(value)] as const);
   return new Map(all.filter(([, value]) => Number.isFinite(value) && value !== Number(value.toPrecision(6))));

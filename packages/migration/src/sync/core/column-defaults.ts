@@ -1,7 +1,6 @@
 /** The values of columns that an insert with a partial row image omits. Servers do log defaults that are expressions. */
-import { type ByteString, type ColumnDefinition, type ColumnType, decodeText, typeFacts, type Value } from "@skein/mysql";
-import { hasDoubtfulLiteral } from "../../check/core/value-risks.ts";
-import { withEmojiLost } from "../../target/core/emoji.ts";
+import { type ByteString, type ColumnDefinition, type ColumnType, typeFacts, type Value } from "@skein/mysql";
+import { hasDoubtfulLiteral, printedText, withEmojiLost } from "../../target/core/emoji.ts";
 import { bytesOf } from "../../target/core/meta-tables.ts";
 
 /** The default as the row decoder would return it; undefined if only a server can work it out. */
@@ -35,15 +34,8 @@ export function defaultSqlFor(source: ColumnDefinition, target: ColumnDefinition
 
 /** Whether two defaults have emoji or question marks in the same places, and are otherwise equal. */
 export function mayBeSameText(one: ColumnDefinition, other: ColumnDefinition): boolean {
-  const printed = asMariadbPrints(one);
-  return printed.includes("?") && printed === asMariadbPrints(other);
-}
-
-/** Without quotes and escapes. MySQL prints a default with an emoji in hex. */
-function asMariadbPrints({ type, defaultSql = "" }: ColumnDefinition): string {
-  const isHexText = defaultSql.startsWith("0x") && typeof type.charset === "string";
-  const text = isHexText ? decodeText(Buffer.from(defaultSql.slice(2), "hex"), type.charset) : defaultSql;
-  return withEmojiLost(text.replaceAll(/['\\]/g, ""));
+  const printed = withEmojiLost(printedText(one));
+  return printed.includes("?") && printed === withEmojiLost(printedText(other));
 }
 
 /** What a NOT NULL column without a default gets outside strict mode. */
