@@ -563,12 +563,18 @@ test("a load warns of the target's triggers, events and names, and of what it la
   expect(status).toMatchObject({ load: { warnings: warnings.map(([code, text]) => ({ code, detail: expect.stringContaining(text) })) } });
 });
 
-test("a load names the collations and engines of its dump that the target lacks", async () => {
+test("a load names the collations and engines of its dump that the target lacks, also when it is resumed", async () => {
   await using server = await startMysql(world, { settings });
   const files = {
     "d-schema-create.sql": "CREATE DATABASE `d`;",
     "d.t-schema.sql": "CREATE TABLE t (a TEXT) ENGINE=Aria DEFAULT CHARSET=utf8mb4 COLLATE=utf8mb4_uca1400_ai_ci;",
   };
   const warnings = ["utf8mb4_uca1400_ai_ci", "Aria"].map((text) => expect.objectContaining({ detail: expect.stringContaining(text) }));
+  const refused = { ...files, "d.u-schema.sql": "CREATE TABLE u (a INT) ENGINE=MyISAM PARTITION BY HASH (a);" };
   expect(await loadFiles(server, files, "mariadb")).toMatchObject({ load: { warnings: expect.arrayContaining(warnings) } });
+
+  await server.sql("DROP DATABASE d; DROP DATABASE dm_meta");
+  await expect(loadFiles(server, refused, "mariadb")).rejects.toMatchObject({ code: 10006 });
+  await server.sql("CREATE TABLE d.u (a INT)");
+  expect(await loadFiles(server, refused, "mariadb")).toMatchObject({ load: { warnings: expect.arrayContaining(warnings) } });
 });

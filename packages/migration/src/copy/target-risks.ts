@@ -1,7 +1,7 @@
 /** What the prechecks say of the target. It may have changed since, and they know only the source's tables, not those of a dump. */
 
 import type { CodedError } from "@skein/base";
-import { quoteTable, type ServerFlavor } from "@skein/mysql";
+import { quoteTable, type ServerFlavor, type TableDefinition } from "@skein/mysql";
 import { collationRisks, collationsOf } from "../check/core/collation-risks.ts";
 import { storageRisks } from "../check/core/storage-risks.ts";
 import { routeSchemas, schemaRisks } from "../check/schema-defaults.ts";
@@ -43,10 +43,13 @@ export async function dumpRisks(
     ...tables.values().flatMap(({ definition }) => collationsOf(definition)),
     ...routed.map(({ collation }) => collation),
   ];
-  const created = [...tables.values()].flatMap(({ definition, place }) => (place.isNew ? [definition] : []));
+  const created = [...tables.values()].flatMap(({ definition, place }) => (place.isNew || isPlain(place.definition) ? [definition] : []));
   return [
     ...(await schemaRisks(target, routed, config.metaSchema, fold, signal, textOf)),
     ...collationRisks(collations, dialect, target.collations),
     ...(flavor === dialect ? [] : storageRisks(created, dialect)),
   ];
 }
+
+/** A load that resumes finds the tables that it created. Those that the user made with other storage need no warning. */
+const isPlain = ({ engine, options = [] }: TableDefinition): boolean => engine === "InnoDB" && options.length === 0;
