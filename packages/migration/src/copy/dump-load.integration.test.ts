@@ -194,6 +194,7 @@ describe.each([
     const text = await readFile(join(dir, "w.t.0000000000000.sql"), "latin1");
     await rm(dir, { recursive: true });
     expect(text.match(/\d+-\d+-\d+ [\d:.]+/g)).toEqual(["2024-12-31 19:00:00"]);
+    expect(dump.status()).toMatchObject({ dump: { finishedRows: 1, estimateTotalRows: 1, etaSeconds: 0 } });
   });
 
   test("are refused by the name of their setting if the folder cannot be made", async () => {

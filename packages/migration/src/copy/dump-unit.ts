@@ -93,19 +93,19 @@ class DumpUnit implements Unit {
 
   status(): UnitStatus {
     const rates = this.#meter.rates(this.#world.clock.monotonicMs(), this.#rows, this.#bytes);
-    const total = this.#tables.reduce((sum, { rowsEstimate }) => sum + rowsEstimate, 0);
+    const isFinished = this.#completed >= this.#tables.length;
+    const total = isFinished ? this.#rows : this.#tables.reduce((sum, { rowsEstimate }) => sum + rowsEstimate, 0);
     return {
       kind: "Dump",
       dump: {
         ...rates,
-        etaSeconds:
-          total <= this.#rows && this.#completed < this.#tables.length ? null : etaSeconds(total - this.#rows, rates.rowsPerSecond),
+        etaSeconds: total <= this.#rows && !isFinished ? null : etaSeconds(total - this.#rows, rates.rowsPerSecond),
         blocker: null,
         totalTables: this.#tables.length,
         completedTables: this.#completed,
         finishedBytes: this.#bytes,
         finishedRows: this.#rows,
-        estimateTotalRows: this.#completed < this.#tables.length ? openTotal(total, this.#rows) : total,
+        estimateTotalRows: isFinished ? total : openTotal(total, this.#rows),
       },
     };
   }
