@@ -93,6 +93,18 @@ describe.each(["optimistic", "pessimistic"] as const)("%s", (shardMode) => {
     );
   });
 
+  test.each(["id INT, id INT", "id INT, p INT, FOREIGN KEY (p) REFERENCES missing (id)"])(
+    "a table is dropped if the source fails to replace it with %s",
+    async (columns) => {
+      const warnings = await rollOut(parent, async () => {
+        await source.sql("CREATE TABLE s1.u (id INT PRIMARY KEY); INSERT s1.u VALUES (1)");
+        await expect(source.sql(`CREATE OR REPLACE TABLE s1.u (${columns})`)).rejects.toThrow(/Duplicate column|Foreign key/);
+        await source.sql("CREATE TABLE s1.u (name CHAR(1) PRIMARY KEY); INSERT s1.u VALUES ('a')");
+      });
+      expect([warnings, await target.sql("SELECT * FROM s.u")]).toEqual([[], [{ name: "a" }]]);
+    },
+  );
+
   test("an index that changes only its method arrives", async () => {
     await rollOut(parent, alters("DROP KEY k, ADD KEY k (a) USING BTREE", "DROP PRIMARY KEY, ADD PRIMARY KEY (id) USING BTREE"));
     const [shown] = await target.sql("SHOW CREATE TABLE s.t");

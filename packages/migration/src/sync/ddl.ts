@@ -16,7 +16,7 @@ import { type DdlWay, ddlWay } from "./core/ddl-way.ts";
 import { excerpt } from "./core/excerpt.ts";
 import { isIgnored, judgeSequences } from "./core/judge-statement.ts";
 import type { EventPlace } from "./core/log-order.ts";
-import { parseAsServer } from "./core/logged-statement.ts";
+import { isFailedReplacement, parseAsServer } from "./core/logged-statement.ts";
 import type { Operator } from "./core/operators.ts";
 import { type Rename, renamesOf } from "./core/rename-evidence.ts";
 import { encodingDifference, modeDifference } from "./core/session-differences.ts";
@@ -294,9 +294,9 @@ export class DdlHandler {
     if (removal !== null) await refuseSharedRemoval(this.#options, removal, logged.unfiltered(names), event, signal);
     if (isConditional(outline) && !this.#steps.isRepeat)
       await refuseConditionalChange(this.#options, logged.unfiltered(existing(outline, event.schema)).filter(isDue), event, signal);
-    if (event.errorCode !== 0 && outline.orReplace) {
+    if (isFailedReplacement(event, outline)) {
       log.info("the source dropped a table and failed to recreate it", { sql, errorCode: event.errorCode });
-      return await this.#rebuilt.run([{ kind: "dropTables", tables: names, ifExists: true }], event, signal);
+      return await this.#rebuilt.run(logged.statements(), event, signal);
     }
     let way = this.#way(outline, names, logged);
     if (way.kind === "asWritten" && (await this.#dropsByOtherName(outline, event, signal)))

@@ -9,6 +9,7 @@ import {
   type StatementOutline,
   sqlModeNames,
 } from "@skein/mysql";
+import { concernedNames } from "./written-statement.ts";
 
 export interface LoggingServer {
   readonly flavor: "mysql" | "mariadb";
@@ -42,8 +43,14 @@ export function parseAsServer(sql: string, server: LoggingServer, sqlMode = ""):
   return server.lowerCaseTableNames === 1 ? statements.map((statement) => mapSpellings(statement, lowerName)) : statements;
 }
 
+/** MariaDB logs a CREATE OR REPLACE that fails once it has dropped the old table. */
+export const isFailedReplacement = (event: QueryEvent, outline: StatementOutline): boolean =>
+  event.errorCode !== 0 && outline.orReplace && /^create (?:table|sequence)/.test(outline.what);
+
 /** Skips SET STATEMENT … FOR: the event's session already has its settings. */
 export function parseEvent(event: QueryEvent, server: LoggingServer, outline = outlineEvent(event, server)): DdlStatement[] {
+  if (outline !== null && isFailedReplacement(event, outline))
+    return [{ kind: "dropTables", tables: concernedNames(outline, event.schema), ifExists: true }];
   const start = outline === null || outline.variables.length === 0 ? 0 : outline.bodyStart;
   return parseAsServer(event.sql.slice(start), server, sqlModeOf(event, server.flavor));
 }
