@@ -13,6 +13,7 @@
 
 import { type CodedError, Semaphore, TaskGroup, type World } from "@skein/base";
 import { type Connection, formatPosition, type Position } from "@skein/mysql";
+import type { Shown } from "../compare/definitions.ts";
 import type { SubtaskConfig } from "../config/subtask-config.ts";
 import { endpointOf } from "../endpoint.ts";
 import { dmErrors } from "../errors.ts";
@@ -43,7 +44,7 @@ import { openSnapshots, planSnapshots, type SnapshotPlan } from "./snapshot-tabl
 import { countMoves, isUnlogged, lowWatermark, type SourceTable } from "./source.ts";
 import { type Admission, SourceLink, type SourceReader, sourceWork } from "./source-link.ts";
 import { linkForeignKeys } from "./structures.ts";
-import { tableDifferences } from "./table-differences.ts";
+import { showCopied, tableDifferences } from "./table-differences.ts";
 import { copyAgain, forgetEmptiedTables } from "./table-place.ts";
 import { beginInSnapshot, beginTable, endTable } from "./table-steps.ts";
 import { refuseUnlogged } from "./unlogged-writes.ts";
@@ -457,7 +458,9 @@ async function fullTaskWarnings(
   signal: AbortSignal,
 ): Promise<CodedError[]> {
   const log = run.world.log.with({ component: "copy", task: run.config.name, source: run.config.sourceId });
-  const copied = run.tables.map(({ row, route }) => ({ definition: row.definition, route }));
+  const copied: Shown[] = [];
+  for (const definition of run.tables.flatMap(({ row }) => row.definition ?? []))
+    copied.push(await sourceWork(() => showCopied(source, definition, signal), signal));
   return [
     ...(await sourceWork(() => momentWarnings(run, storage, present, source, signal), signal)),
     ...(await tableDifferences({ ...run, log }, copied, signal)),

@@ -10,6 +10,7 @@ import { isUrl } from "../config/object-url.ts";
 import type { SubtaskConfig } from "../config/subtask-config.ts";
 import { endpointOf } from "../endpoint.ts";
 import { dmErrors } from "../errors.ts";
+import { selectionOf } from "../filter/core/table-selection.ts";
 import { protectsShards, type TaskSubtasks } from "../shard/key-collisions.ts";
 import { excerpt } from "../sync/core/excerpt.ts";
 import { metaTable } from "../target/core/meta-tables.ts";
@@ -19,6 +20,7 @@ import type { Pace, Unit, UnitStatus } from "../unit.ts";
 import { claimPlans } from "./copy-plans.ts";
 import { createCopyStore, createCopyTables, saveAll } from "./copy-store.ts";
 import { chunkKey } from "./core/chunk-plan.ts";
+import { floatDefaultsIn } from "./core/create-text.ts";
 import { type DumpMetadata, isOfReplica, isOwnDump, parseMetadata } from "./core/dump-files.ts";
 import { inexactValues } from "./core/inexact-values.ts";
 import { etaSeconds, RateMeter } from "./core/rate.ts";
@@ -295,11 +297,18 @@ class LoadUnit implements Unit {
       await linkForeignKeys(target, definition, route, signal);
     }
     await warnOfOtherWriters(run, tables.values(), signal);
+    const dumped = tables.values().map(({ create: text, definition }) => ({
+      flavor,
+      text,
+      definition,
+      // Other tools write the defaults that servers print.
+      exactDefaults: isOwn ? floatDefaultsIn(text) : null,
+    }));
     if (this.#config.mode !== "load&sync")
       this.#differences = [
         ...omitted,
         ...(metadata === null ? [] : laterRowWarnings(metadata, tables.values())),
-        ...(await tableDifferences({ target, flavor, log: this.#log }, tables.values(), signal)),
+        ...(await tableDifferences({ target, router: selectionOf(config).router, log: this.#log }, dumped, signal)),
         ...(await dumpRisks({ config, target, flavor }, structures, signal)),
       ];
     if (metadata !== null) await this.#saveWatermarks(target, metadata, tables, flavor);

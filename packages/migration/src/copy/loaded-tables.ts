@@ -34,6 +34,7 @@ export interface LoadedTable {
   readonly schema: string;
   readonly table: string;
   readonly route: Route;
+  readonly create: string;
   readonly definition: TableDefinition;
   readonly place: TargetTablePlace;
   readonly nextNumber: bigint;
@@ -74,7 +75,7 @@ export async function prepareLoadedTables(load: Load, signal: AbortSignal): Prom
   const order = ({ definition }: { readonly definition: TableDefinition }) => orderOfKinds[tableKind(definition)];
   const tables = new Map<string, LoadedTable>();
   for (const source of found.toSorted((a, b) => order(a) - order(b))) {
-    const { schema, table, definition } = source;
+    const { schema, table, create, definition } = source;
     if (tableKind(definition) === "sequence" && !takesSequences(target)) {
       load.omit(quoteTable(schema, table));
       continue;
@@ -83,10 +84,10 @@ export async function prepareLoadedTables(load: Load, signal: AbortSignal): Prom
     const isCreated = await createSchema(target, route.schema, defaults.get(schema) ?? null, flavor, signal);
     if (isCreated && !load.files.values().some((file) => file.kind === "schema" && file.schema === schema))
       await load.warnOfFile(dumpFileName({ kind: "schema", schema }), "is missing, so the database has the target's default collation");
-    const exactDefaults = async () => floatDefaultsIn(source.create);
+    const exactDefaults = async () => floatDefaultsIn(create);
     const place = await prepareTargetTable(target, source, route, signal, { flavor, router, log, exactDefaults });
-    const writtenName = subjectOf(bytesOf(source.create));
-    tables.set(`${schema}\0${table}`, { schema, table, route, definition, place, writtenName, nextNumber: nextNumberOf(source.create) });
+    const writtenName = subjectOf(bytesOf(create));
+    tables.set(`${schema}\0${table}`, { schema, table, route, create, definition, place, writtenName, nextNumber: nextNumberOf(create) });
   }
   return { tables, schemas: defaults };
 }

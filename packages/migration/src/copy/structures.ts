@@ -39,6 +39,7 @@ import { type CopyColumns, copyColumns } from "./core/columns.ts";
 import { createText, type ExactDefaults } from "./core/create-text.ts";
 import { addIndexes, lateIndexes, withoutIndexes } from "./core/late-indexes.ts";
 import { takesOnlyInserts } from "./core/row-rules.ts";
+import { runOwnAlter } from "./own-alters.ts";
 import type { RowCondition } from "./row-condition.ts";
 import { nextNumberOf, type SourceDefinition, type SourceSchema } from "./source.ts";
 
@@ -260,7 +261,7 @@ export async function finishTargetTable(
   const found = await readTargetTable(target, route, signal);
   if (found === null) return;
   const sql = isIndexed ? addIndexes({ schema: route.schema, name: route.table }, source, found.definition, dialectOf(target)) : null;
-  if (sql !== null) await target.ddl(bytesOf(sql), { signal, schema: route.schema, assignments: asInSource });
+  if (sql !== null) await runOwnAlter(target, found.definition, bytesOf(sql), { signal, schema: route.schema, assignments: asInSource });
   await raiseCounter(target, route, found, options.nextNumber, signal);
 }
 
@@ -277,7 +278,10 @@ export async function raiseCounter(
   // The statement would also lower a counter that another source has raised meanwhile.
   await using _turn = await takeTurn(target, `${route.schema}.${route.table}`, signal);
   if (nextNumberOf((await readTargetTable(target, route, signal))?.create ?? "") >= nextNumber) return;
-  await target.ddl(`ALTER TABLE ${targetName(route)} AUTO_INCREMENT = ${nextNumber}`, { signal, assignments: asInSource });
+  await runOwnAlter(target, found.definition, `ALTER TABLE ${targetName(route)} AUTO_INCREMENT = ${nextNumber}`, {
+    signal,
+    assignments: asInSource,
+  });
 }
 
 /**
@@ -287,8 +291,9 @@ export async function raiseCounter(
 export async function linkForeignKeys(target: Target, source: TableDefinition, route: Route, signal: AbortSignal): Promise<void> {
   if (source.foreignKeys.length === 0 || dialectOf(target) !== "mysql" || !target.serverVersion.startsWith("8.0.")) return;
   const found = await readTargetTable(target, route, signal);
-  if (found !== null)
-    await target.ddl(`ALTER TABLE ${targetName(route)} COMMENT ${bytesOf(quoteText(found.definition.comment ?? ""))}`, { signal });
+  if (found === null) return;
+  const alter = `ALTER TABLE ${targetName(route)} COMMENT ${bytesOf(quoteText(found.definition.comment ?? ""))}`;
+  await runOwnAlter(target, found.definition, alter, { signal });
 }
 
 /** A duplicate that the table's stricter key explains becomes 36105. */

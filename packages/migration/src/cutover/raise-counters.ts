@@ -1,7 +1,9 @@
 /** Makes sure that the new side never issues an id that the old side has issued, even if no row kept it. */
 import { MysqlServerError, quoteTable } from "@skein/mysql";
 import { isStructureChange, type Pairing, type TablePlace } from "../compare/catalog.ts";
+import { showTable } from "../compare/definitions.ts";
 import type { Servers } from "../compare/servers.ts";
+import { keptDefaults } from "../copy/own-alters.ts";
 import { nextNumberOf } from "../copy/source.ts";
 import { useExplicitTimestamps } from "../target/control.ts";
 import { bytesOf } from "../target/core/meta-tables.ts";
@@ -13,14 +15,15 @@ export async function raiseCounters({ servers, say }: RunContext, pairings: read
   for (const { id, sources, target } of pairings) {
     let next = 0n;
     for (const source of sources) {
-      const own = nextNumberOf(await showTable(servers, source, signal));
+      const own = nextNumberOf(await tableText(servers, source, signal));
       if (own > next) next = own;
     }
     if (next <= 1n) continue;
-    const there = await showTable(servers, target, signal);
+    const there = await tableText(servers, target, signal);
     if (!/^ {2}`.* AUTO_INCREMENT\b/m.test(there) || nextNumberOf(there) >= next) continue;
-    const alter = `ALTER TABLE ${quoteTable(target.schema, target.name)} AUTO_INCREMENT = ${next}`;
     using lease = await servers.target.pool.acquire(signal);
+    const kept = lease.connection.isTiDB ? "" : keptDefaults(await showTable(lease.connection, target, signal));
+    const alter = `ALTER TABLE ${quoteTable(target.schema, target.name)} AUTO_INCREMENT = ${next}${kept}`;
     await useExplicitTimestamps(lease.connection, signal);
     try {
       await lease.connection.executeAll([`SET SESSION lock_wait_timeout = ${lockWaitSeconds}`, bytesOf(alter)], signal);
@@ -32,7 +35,7 @@ export async function raiseCounters({ servers, say }: RunContext, pairings: read
 }
 
 /** Empty if there is no such table. MySQL's information_schema would give a cached counter. */
-async function showTable(servers: Servers, { server, schema, name }: TablePlace, signal: AbortSignal): Promise<string> {
+async function tableText(servers: Servers, { server, schema, name }: TablePlace, signal: AbortSignal): Promise<string> {
   try {
     return (await servers.at(server).pool.query(`SHOW CREATE TABLE ${bytesOf(quoteTable(schema, name))}`, signal)).rows[0]?.[1] ?? "";
   } catch (error) {

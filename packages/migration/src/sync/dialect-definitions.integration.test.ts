@@ -3,7 +3,7 @@
 import { type DatabaseServer, startMariadb, startMysql } from "@skein/servers";
 import { afterAll, beforeAll, describe, expect, test } from "vitest";
 import { cascade, oneRow, withParent } from "./testing/dialect-histories.ts";
-import { catchUp, dumpAndLoad, prepare, reportedDifferences } from "./testing/history.ts";
+import { catchUp, dumpAndLoad, prepare, reportedDifferences, watchDifferences } from "./testing/history.ts";
 import { world } from "./testing/running-unit.ts";
 
 const servers = new AsyncDisposableStack();
@@ -150,6 +150,33 @@ describe("definitions", () => {
     }
   });
 
+  test("it does so also where only the target adds an index, raises the counter or links a foreign key", async () => {
+    const tables = {
+      k: "KEY (f)",
+      n: "UNIQUE (id)",
+      c: "p INT, FOREIGN KEY (p) REFERENCES k (id)",
+      x: "u INT UNIQUE, s TEXT, FULLTEXT (s)",
+    };
+    const copied = Object.entries(tables)
+      .map(
+        ([name, more]) => `CREATE TABLE ${name} (id INT AUTO_INCREMENT PRIMARY KEY, f FLOAT NOT NULL DEFAULT 16777215, ${more});
+          INSERT ${name} (id) VALUES (1)`,
+      )
+      .join(";");
+    const expectExact = async (target: DatabaseServer) => {
+      for (const name of Object.keys(tables)) {
+        await target.sql(`INSERT d.${name} (id) VALUES (2)`);
+        expect(await target.sql(`SELECT DISTINCT f + 0e0 f FROM d.${name}`), `${name} in ${target.version}`).toEqual([{ f: "16777215" }]);
+      }
+    };
+    for (const [source, target] of [...families(), [mariadb11, mysql8] as const]) {
+      await prepare(source, target, { copied, logged: "DO 0" });
+      await expectExact(target);
+      await dumpAndLoad(source, target, copied);
+      await expectExact(target);
+    }
+  });
+
   test("it does so also in an empty table, copied or dumped", async () => {
     const copied = "CREATE TABLE t (`é` FLOAT NOT NULL DEFAULT 1234567, b FLOAT UNSIGNED DEFAULT 16777215 COMMENT 'DEFAULT 1')";
     const expectExact = async (target: DatabaseServer) => {
@@ -180,6 +207,22 @@ describe("definitions", () => {
       expect.stringContaining("column b: attributes is WITHOUT SYSTEM VERSIONING in the source and none in the target"),
       expect.stringContaining("column s gets the target's own transaction ids"),
     ]);
+  });
+
+  test("a task that does not replicate reports a rounded default, another parent and another order of unique keys", async () => {
+    const child = (parent: string) => `ALTER DATABASE d CHARSET latin1; CREATE TABLE p (id INT PRIMARY KEY); CREATE TABLE q LIKE p;
+      CREATE TABLE c (p INT, FOREIGN KEY (p) REFERENCES ${parent} (id))`;
+    const prepared = `${child("q")}; CREATE TABLE f (a FLOAT DEFAULT 1234570)`;
+    const copied = `${child("p")}; CREATE TABLE f (a FLOAT DEFAULT 1234567);
+      CREATE TABLE u (a INT, b INT, id INT PRIMARY KEY, UNIQUE ua (a), UNIQUE ub (b)); ALTER TABLE u MODIFY b INT NOT NULL`;
+    const expected = ["references `d`.`q`", "1234567 in the source and rounded", "order of unique keys"].map((text) =>
+      expect.stringContaining(text),
+    );
+    const { reports, watched } = watchDifferences();
+    await prepare(mariadb10, mariadb11, { prepared, copied, logged: "DO 0" }, watched);
+    expect(reports.splice(0).sort()).toEqual(expected);
+    await dumpAndLoad(mariadb10, mariadb11, copied, prepared, watched);
+    expect(reports.sort()).toEqual(expected);
   });
 
   test("what the binlog omits is reported once, after the table's last change", async () => {

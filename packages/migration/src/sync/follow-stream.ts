@@ -5,7 +5,6 @@ import { type Position, quoteTable } from "@skein/mysql";
 import { rebuildFullText } from "../copy/full-text.ts";
 import { dmErrors } from "../errors.ts";
 import type { SourceShards } from "../shard/source-shards.ts";
-import { bytesOf } from "../target/core/meta-tables.ts";
 import { comparedKey } from "../target/row-warning-store.ts";
 import type { Target } from "../target/target.ts";
 import type { Applier } from "./applier.ts";
@@ -79,8 +78,7 @@ export async function followStream(parts: StreamParts, guards: readonly Work[], 
   ];
   await untilRead(reader, beside, signal);
   const written = outdated.filter((each) => tables.writtenTo(each).length > 0);
-  for (const { schema, name, hasNewFullText } of written)
-    if (hasNewFullText) await rebuildFullText(target, bytesOf(quoteTable(schema, name)), signal);
+  for (const { schema, name, hasNewFullText } of written) if (hasNewFullText) await rebuildFullText(target, { schema, name }, signal);
   // With shards, the statements of other sources look the same, and are safe.
   if (shards !== null) return wasStopped;
   for (const table of written) {

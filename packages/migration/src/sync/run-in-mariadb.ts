@@ -1,5 +1,6 @@
 /** Runs a translated statement of MySQL, and makes up for what MariaDB does to a table unasked. */
 import { type DdlStatement, quoteTable } from "@skein/mysql";
+import { runOwnAlter } from "../copy/own-alters.ts";
 import { nextNumberOf } from "../copy/source.ts";
 import { bytesOf } from "../target/core/meta-tables.ts";
 import { lenientMode } from "../target/core/strictness.ts";
@@ -23,11 +24,15 @@ export async function runInMariadb(
     });
   if (routed.kind !== "alterTable" || !routed.changes.some(({ kind }) => kind.endsWith("Partition"))) return await execute();
   // When a partition loses its rows, it counts on from the highest id that is left, and would issue the lost ones again.
-  const table = bytesOf(quoteTable(routed.table.schema ?? "", routed.table.name));
+  const place = { schema: routed.table.schema ?? "", name: routed.table.name };
+  const table = bytesOf(quoteTable(place.schema, place.name));
   const counter = async () => nextNumberOf((await target.query(`SHOW CREATE TABLE ${table}`, signal)).rows[0]?.[1] ?? "");
   const before = await counter();
   const isNew = await execute();
   if (before > 0n && (await counter()) < before)
-    await target.ddl(`ALTER TABLE ${table} AUTO_INCREMENT = ${before}`, { signal, assignments: [`sql_mode = '${lenientMode}'`] });
+    await runOwnAlter(target, place, `ALTER TABLE ${table} AUTO_INCREMENT = ${before}`, {
+      signal,
+      assignments: [`sql_mode = '${lenientMode}'`],
+    });
   return isNew;
 }

@@ -110,6 +110,8 @@ export interface Target extends AsyncDisposable {
    * transaction, so it must not hold up what that transaction asks before it commits.
    */
   queryTable(sql: string, signal: AbortSignal): Promise<ResultSet>;
+  /** Several such reads in one session. `read` may run more than once. */
+  readTables<T>(read: (connection: Connection) => Promise<T>, signal: AbortSignal): Promise<T>;
   /** All or nothing, under the fence: BEGIN, epoch, statements in one round trip, COMMIT in a second one. */
   transaction(statements: readonly string[], options?: TransactionOptions): Promise<ExecuteResult[]>;
   /** The same around work that needs the connection itself (LOAD DATA). `body` may run more than once. */
@@ -233,25 +235,29 @@ class FencedTarget implements Target {
   }
 
   query(sql: string, signal: AbortSignal = this.#options.signal): Promise<ResultSet> {
-    return this.#query(this.#control, sql, signal);
+    return this.#read(this.#control, (connection) => connection.query(sql, signal), sql, signal);
   }
 
   queryTable(sql: string, signal: AbortSignal): Promise<ResultSet> {
-    return this.#query(this.#tableReader, sql, signal);
+    return this.#read(this.#tableReader, (connection) => connection.query(sql, signal), sql, signal);
   }
 
-  async #query(reader: Control, sql: string, signal: AbortSignal): Promise<ResultSet> {
+  readTables<T>(read: (connection: Connection) => Promise<T>, signal: AbortSignal): Promise<T> {
+    return this.#read(this.#tableReader, read, "a read of the task's tables", signal);
+  }
+
+  async #read<T>(reader: Control, read: (connection: Connection) => Promise<T>, subject: string, signal: AbortSignal): Promise<T> {
     const backoff = this.#newBackoff();
     for (let tries = 1; ; tries++) {
       try {
-        const result = await reader.run((connection) => connection.query(sql, signal), signal);
+        const result = await reader.run(read, signal);
         this.#isUnreachable = false;
         return result;
       } catch (error) {
         if (error instanceof MysqlServerError && classifyTargetErrno(error.errno) === "fatal") {
-          throw dmErrors.databaseQuery([statementHead(sql)], error);
+          throw dmErrors.databaseQuery([statementHead(subject)], error);
         }
-        await this.#waitForRetry(error, tries, backoff, signal, sql);
+        await this.#waitForRetry(error, tries, backoff, signal, subject);
       }
     }
   }

@@ -78,8 +78,8 @@ export async function doubtsOf(config: SubtaskConfig, inWorld = world): Promise<
   }
 }
 
-/** Like `check`, and returns what the copy and the replication reported as different definitions. */
-export async function reportedDifferences(source: DatabaseServer, target: DatabaseServer, history: History): Promise<string[]> {
+/** A world that collects what is logged as different definitions. */
+export function watchDifferences(): { readonly reports: string[]; readonly watched: typeof world } {
   const reports: string[] = [];
   const log: Logger = {
     ...silentLogger,
@@ -88,14 +88,25 @@ export async function reportedDifferences(source: DatabaseServer, target: Databa
     },
     with: () => log,
   };
-  const watched = nodeWorld({ log });
+  return { reports, watched: nodeWorld({ log }) };
+}
+
+/** Like `check`, and returns what the copy and the replication reported as different definitions. */
+export async function reportedDifferences(source: DatabaseServer, target: DatabaseServer, history: History): Promise<string[]> {
+  const { reports, watched } = watchDifferences();
   const warnings = await warningsOf(await prepare(source, target, history, watched));
   await expectEqual(source, target, "d");
   return [...new Set([...reports, ...warnings.filter(({ code }) => code === 26107).map(({ detail }) => detail)])];
 }
 
 /** Runs the statements in the source, and migrates the result through dump files. */
-export async function dumpAndLoad(source: DatabaseServer, target: DatabaseServer, sql: string, prepared = "DO 0"): Promise<void> {
+export async function dumpAndLoad(
+  source: DatabaseServer,
+  target: DatabaseServer,
+  sql: string,
+  prepared = "DO 0",
+  inWorld = world,
+): Promise<void> {
   await prepare(source, target, { prepared, copied: "", logged: sql });
   await target.sql("DROP DATABASE dm_meta");
   await using folder = await mkdtempDisposable(`${tmpdir()}/skein-json-`);
@@ -103,6 +114,6 @@ export async function dumpAndLoad(source: DatabaseServer, target: DatabaseServer
   const config = { ...usual, loader: { ...usual.loader, dir: `${folder.path}/dump` } };
   await using dump = createDumpUnit(world, config);
   await dump.run(never);
-  await using load = createLoadUnit(world, config, { worker: "w1" });
+  await using load = createLoadUnit(inWorld, config, { worker: "w1" });
   await load.run(never);
 }

@@ -253,6 +253,10 @@ export class MemoryTarget implements Target {
     return this.query(sql);
   }
 
+  readTables<T>(read: (connection: Connection) => Promise<T>): Promise<T> {
+    return read(this as unknown as Connection);
+  }
+
   async query(sql: string): Promise<ResultSet> {
     const isOne = sql.startsWith("SELECT binlog_name");
     const columns = isOne ? ["binlog_name", "binlog_pos", "exit_safe_binlog_pos"] : checkpointColumns;

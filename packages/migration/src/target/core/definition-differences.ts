@@ -109,12 +109,13 @@ export function parentDifferences(source: TableDefinition, target: TableDefiniti
 
 /**
  * The order decides which row an ON DUPLICATE KEY UPDATE changes. It takes two texts of SHOW CREATE TABLE, since CREATE TABLE sorts the
- * keys, and so does the parser.
+ * keys, and so does the parser. A text in another form shows no order.
  */
 export function keyOrderDifferences(source: string, target: string): string[] {
-  const namesIn = (text: string) => [...text.matchAll(/^ {2}UNIQUE KEY (`(?:[^`]|``)+`)/gm)].map(([, name]) => name).join();
+  const namesIn = (text: string) => [...text.matchAll(/^ {2}UNIQUE KEY (`(?:[^`]|``)+`)/gm)].map(([, name]) => name);
   const [own, other] = [namesIn(source), namesIn(target)];
-  return own === other ? [] : [`the order of unique keys is ${own} in the source and ${other} in the target`];
+  if (own.length !== other.length || own.join() === other.join()) return [];
+  return [`the order of unique keys is ${own.join()} in the source and ${other.join()} in the target`];
 }
 
 /** MariaDB encodes the text of a BLOB's default in the table's charset, and others in the statement's. */
