@@ -44,8 +44,9 @@ const keyCountMax = 400_000;
 const harmless =
   /^(?:grant|revoke|flush|analyze|optimize|set|(?:create|alter) database|\w+ (?:view|trigger|procedure|function|package|event|user|role))$/;
 
-/** As a cutover raises it. */
-const setsCounter = /^ALTER TABLE `(?:[^`]|``)+`\.`(?:[^`]|``)+` AUTO_INCREMENT = \d+$/;
+/** As a cutover raises it, with the defaults that the server would round. */
+const setsCounter =
+  /^ALTER TABLE `(?:[^`]|``)+`\.`(?:[^`]|``)+` AUTO_INCREMENT = \d+(?:, ALTER COLUMN `(?:[^`]|``)+` SET DEFAULT [-+.\de]+)*$/;
 
 interface Watcher {
   readonly pairing: Pairing;
