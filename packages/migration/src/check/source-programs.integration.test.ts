@@ -1,3 +1,4 @@
+import { Secret } from "@skein/base";
 import { startMariadb } from "@skein/servers";
 import { expect, test } from "vitest";
 import { world } from "../sync/testing/running-unit.ts";
@@ -14,5 +15,13 @@ test("the prechecks name triggers whose work the binlog may misstate", async () 
   const { text } = await checkTask(world, [testSubtask(source, target, { mode: "all" })], {});
   expect(text).toContain("`d`.`unchecked` sets foreign_key_checks");
   expect(text).toContain("`d`.`detach` sets during INSERT");
-  expect(text).not.toContain("harmless");
+  expect(text).not.toMatch(/harmless|cannot see/);
+
+  await source.sql("CREATE USER reader IDENTIFIED BY 'x'; GRANT SELECT, REPLICATION SLAVE, BINLOG MONITOR, LOCK TABLES ON *.* TO reader");
+  const usual = testSubtask(source, target, { mode: "all" });
+  const asReader = async () =>
+    (await checkTask(world, [{ ...usual, from: { ...usual.from, user: "reader", password: new Secret("x") } }], {})).text;
+  expect(await asReader()).toContain("cannot see whether tables such as `d`.`t` have one");
+  await source.sql("GRANT TRIGGER ON d.* TO reader");
+  expect((await asReader()).match(/cannot see|`detach` sets/g)).toEqual(["`detach` sets"]);
 });
