@@ -139,6 +139,13 @@ describe("definitions", () => {
     ).toEqual([{ c: "utf8mb4_general_ci" }, { c: "latin1_swedish_ci" }]);
   });
 
+  test("a column that says both UNIQUE and PRIMARY KEY gets one key in MariaDB, and two in MySQL", async () => {
+    const logged = `CREATE TABLE a (id SERIAL PRIMARY KEY); CREATE TABLE b (id INT PRIMARY KEY UNIQUE, v INT, KEY (id, v));
+      CREATE TABLE c (v INT); ALTER TABLE c ADD id SERIAL PRIMARY KEY FIRST, ADD w INT;
+      CREATE TABLE e (id INT); ALTER TABLE e MODIFY id INT UNIQUE PRIMARY KEY`;
+    for (const [source, target] of families()) expect(await reportedDifferences(source, target, { copied: oneRow, logged })).toEqual([]);
+  });
+
   test("the default of a FLOAT keeps all its digits", async () => {
     const columns = "(a FLOAT DEFAULT 16777215, b FLOAT NOT NULL DEFAULT 1234567)";
     const copied = `CREATE TABLE t ${columns}; INSERT INTO t VALUES (1, 1)`;

@@ -211,7 +211,9 @@ export function parseColumn(cursor: TokenCursor): ColumnSpec {
     keys.push("unique");
   }
   while (attribute(cursor, column, type, { keys, checks, attributes }));
-  if (keys.length > 0) column.keys = [...new Set(keys)];
+  // MySQL makes both keys for `SERIAL PRIMARY KEY`.
+  if (cursor.options.flavor === "mariadb" && keys.includes("primary")) column.keys = ["primary"];
+  else if (keys.length > 0) column.keys = [...new Set(keys)];
   if (checks.length > 0) column.checks = checks;
   if (attributes.length > 0) column.attributes = attributes;
   return column;

@@ -424,6 +424,12 @@ class Printer {
     return [text, list, ...partitioning].filter((part) => part !== "").join(" ");
   }
 
+  #placedColumn({ column, position }: Extract<AlterChange, { readonly column: ColumnSpec }>): string {
+    // MariaDB ignores UNIQUE beside PRIMARY KEY in a column.
+    const unique = this.#dialect === "mariadb" && column.keys?.length === 2 ? `, ADD UNIQUE KEY (${quote(column.name)})` : "";
+    return `${this.column(column)}${this.#position(position)}${unique}`;
+  }
+
   #position(position: Position | undefined): string {
     if (position === undefined) return "";
     return position.kind === "first" ? " FIRST" : ` AFTER ${quote(position.column)}`;
@@ -432,13 +438,13 @@ class Printer {
   #change(change: AlterChange): string | undefined {
     switch (change.kind) {
       case "addColumn":
-        return `ADD COLUMN ${this.#if(change.ifNotExists, "IF NOT EXISTS")}${this.column(change.column)}${this.#position(change.position)}`;
+        return `ADD COLUMN ${this.#if(change.ifNotExists, "IF NOT EXISTS")}${this.#placedColumn(change)}`;
       case "dropColumn":
         return `DROP COLUMN ${this.#if(change.ifExists, "IF EXISTS")}${quote(change.name)}`;
       case "modifyColumn":
-        return `MODIFY COLUMN ${this.#if(change.ifExists, "IF EXISTS")}${this.column(change.column)}${this.#position(change.position)}`;
+        return `MODIFY COLUMN ${this.#if(change.ifExists, "IF EXISTS")}${this.#placedColumn(change)}`;
       case "changeColumn":
-        return `CHANGE COLUMN ${this.#if(change.ifExists, "IF EXISTS")}${quote(change.from)} ${this.column(change.column)}${this.#position(change.position)}`;
+        return `CHANGE COLUMN ${this.#if(change.ifExists, "IF EXISTS")}${quote(change.from)} ${this.#placedColumn(change)}`;
       case "renameColumn":
         return `RENAME COLUMN ${this.#if(change.ifExists, "IF EXISTS")}${quote(change.from)} TO ${quote(change.to)}`;
       case "alterColumnDefault": {
