@@ -283,7 +283,7 @@ export const commonErrors = {
     26115,
     (table: string, obstacle: string) =>
       `${table} came into the task after replication began, so the target may lack earlier changes. It was not copied: ${obstacle}`,
-    "To have it copied, remove that cause (empty the table in the target), then `pause-task` and `resume-task`; with `shard-mode`, start from scratch; in `incremental` mode, load it yourself. If its rows are up to date, `update-task --no-history` removes this warning.",
+    "If other tables are merged into it, keep their rows: use `update-task --no-history`, then `validation repair --all-rows`. Otherwise, to have it copied, remove that cause (empty the table in the target), then `pause-task` and `resume-task`; with `shard-mode`, start from scratch; in `incremental` mode, load it yourself. If its rows are up to date, `update-task --no-history` removes this warning.",
   ),
   emptiedTable: check(
     26116,
