@@ -37,6 +37,21 @@ test.each([
 });
 
 test.each([
+  ["UPDATE percona.stage s JOIN t ON t.id = s.id SET t.v = s.v", [36173]],
+  ["USE percona; DELETE x FROM stage JOIN d.t x USING (id)", [36173]],
+  ["USE percona; ANALYZE DELETE FROM d.t WHERE id = 1", [36173]],
+  ["INSERT percona.stage SELECT id, v FROM t ON DUPLICATE KEY UPDATE v = t.v", []],
+  ["UPDATE percona.stage SET v = (SELECT MAX(v) FROM d.t)", []],
+])("a pattern for another schema that ignores %s warns with %j", async (statement, codes) => {
+  const logged = `CREATE DATABASE percona; CREATE TABLE percona.stage (id INT PRIMARY KEY, v INT); INSERT percona.stage VALUES (1, 7);
+    SET binlog_format = STATEMENT; ${statement}; DROP DATABASE percona`;
+  const config = await prepare(source, target, { copied: "CREATE TABLE t (id INT PRIMARY KEY, v INT); INSERT t VALUES (1, 1)", logged });
+  const rule = { schemaPattern: "percona", tablePattern: "", events: [], sqlPatterns: [".*"], action: "Ignore" } as const;
+  const blockAllowList = { ...config.blockAllowList, ignoreDbs: ["percona"] };
+  expect((await doubtsOf({ ...config, blockAllowList, filters: [rule] })).map(({ code }) => code)).toEqual(codes);
+});
+
+test.each([
   ["next_id()", 36014],
   ["last_id(), UPPER('a')", undefined],
 ])("a temporary table that is logged as a statement with SELECT %s stops with %s", (values, stopsWith) =>

@@ -5,7 +5,7 @@ import { dmErrors } from "../errors.ts";
 import { isSystemSchema } from "../filter/core/table-filter.ts";
 import { nullWhenClosed } from "../target/target-errors.ts";
 import { excerpt } from "./core/excerpt.ts";
-import { calledNames, type MentionedName, mentionedNames } from "./core/mentioned-names.ts";
+import { calledNames, joinedNames, type MentionedName, mentionedNames } from "./core/mentioned-names.ts";
 import { treatmentOf } from "./core/statement-treatment.ts";
 import type { DdlHandlerOptions } from "./ddl-options.ts";
 import type { LoggedDdl } from "./logged-ddl.ts";
@@ -20,15 +20,18 @@ export async function refuseRowStatement(
   const { eventFilter, definitions, lowerCaseTableNames } = options;
   const { event } = logged;
   const body = event.sql.slice(outline.variables.length === 0 ? 0 : outline.bodyStart);
-  const named = mentionedNames(lowerCaseTableNames === 1 ? lowerName(body) : body, event.schema, dialectOf(options, logged));
+  const text = lowerCaseTableNames === 1 ? lowerName(body) : body;
+  const named = mentionedNames(text, event.schema, dialectOf(options, logged));
   if (isSystemSchema(event.schema) && !(await mentionsMigrated(options, named, signal))) return;
-  const { schema, name } = named.find(({ isSubject }) => isSubject) ?? { schema: event.schema, name: "" };
-  if (!eventFilter.ignoresText(schema, name, event.sql)) throw dmErrors.statementInBinlog([excerpt(event.sql)]);
-  // A pattern that is meant for schema changes may match a word in a value.
-  if (eventFilter.ignoresAllRows(schema, name) || !(await isInTarget(options, schema, name, signal))) return;
-  const table = quoteTable(schema, name);
-  const reason = "a filter's `sql-pattern` has ignored a change of its rows that was logged as a statement";
-  definitions.warn(`${table} statement`, () => dmErrors.rowsInDoubt([table, reason]));
+  const subject = named.find(({ isSubject }) => isSubject) ?? { schema: event.schema, name: "" };
+  if (!eventFilter.ignoresText(subject.schema, subject.name, event.sql)) throw dmErrors.statementInBinlog([excerpt(event.sql)]);
+  // A pattern that is meant for schema changes may match a word in a value, and one for another table may match a join with this one.
+  for (const { schema, name } of [subject, ...joinedNames(text, event.schema, dialectOf(options, logged))]) {
+    if (eventFilter.ignoresAllRows(schema, name) || !(await isInTarget(options, schema, name, signal))) continue;
+    const table = quoteTable(schema, name);
+    const reason = "a filter's `sql-pattern` has ignored a change of its rows that was logged as a statement";
+    definitions.warn(`${table} statement`, () => dmErrors.rowsInDoubt([table, reason]));
+  }
 }
 
 /** MariaDB lets a function write to other tables while it fills a new temporary table, and logs only the statement that calls it. */

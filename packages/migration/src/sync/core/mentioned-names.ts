@@ -1,6 +1,7 @@
 /** Names in statements that the parser does not read. */
 import { createLexer } from "@skein/mysql";
 import { keyOf } from "./table-key.ts";
+import type { PlaceName } from "./written-statement.ts";
 
 type Dialect = Parameters<typeof createLexer>[1];
 
@@ -33,6 +34,26 @@ export function mentionedNames(sql: string, defaultSchema: string, dialect: Dial
     if (!isSubject && dot.keyword !== ".") continue;
     const [schema, name] = dot.keyword === "." ? [first.text, last.text] : [defaultSchema, first.text];
     if (!found.has(keyOf(schema, name))) found.set(keyOf(schema, name), { schema, name, isSubject });
+  }
+  return [...found.values()];
+}
+
+/** The words between UPDATE or DELETE and its SET or WHERE, among which are all tables that it can change. None for other statements. */
+export function joinedNames(sql: string, defaultSchema: string, dialect: Dialect): PlaceName[] {
+  const lexer = createLexer(sql, dialect);
+  const found = new Map<string, PlaceName>();
+  let isInList = false;
+  let depth = 0;
+  for (let [token, next] = [lexer.next(), lexer.next()]; token.kind !== "end"; [token, next] = [next, lexer.next()]) {
+    const { keyword } = token;
+    if (depth === 0 && /^(?:SET|WHERE|INTO|SELECT|VALUES?)$/.test(keyword)) break;
+    if (keyword === "(" || keyword === ")") depth += keyword === "(" ? 1 : -1;
+    else if (!isInList) isInList = depth === 0 && /^(?:UPDATE|DELETE)$/.test(keyword);
+    else if (token.kind === "word" || token.kind === "name") {
+      let place = { schema: defaultSchema, name: token.text };
+      if (next.keyword === ".") [place, next] = [{ schema: token.text, name: lexer.next().text }, lexer.next()];
+      found.set(keyOf(place.schema, place.name), place);
+    }
   }
   return [...found.values()];
 }
