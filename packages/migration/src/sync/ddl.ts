@@ -57,7 +57,7 @@ import { startCounter, startCounterIfNew } from "./table-counters.ts";
 import { realRenames } from "./temporary-renames.ts";
 import { TimeZones } from "./time-zones.ts";
 import { isSignedRetreat, ToolRuns } from "./tool-runs.ts";
-import { isCreatedByTool, isDroppedForSwap } from "./tool-steps.ts";
+import { isCreatedByTool, isDroppedForSwap, isSwappedNext } from "./tool-steps.ts";
 import { runAsWritten, type WrittenDdlOptions } from "./written-ddl.ts";
 
 export class DdlHandler {
@@ -256,6 +256,7 @@ export class DdlHandler {
       sharesTarget,
       isKnown: ({ schema, name }) => tables.current(schema, name) !== null || shards?.member({ schema, table: name }) !== undefined,
       isCreatedByTool: (table) => isCreatedByTool(this.#options, table, event, signal),
+      isSwappedNext: (table) => isSwappedNext(this.#options, table, event, signal),
       isInTarget: (table) => this.#readBack.isThere(table, signal),
       takeAway: async (table) => {
         const drop: DdlStatement = { kind: "dropTables", tables: [table], ifExists: true };

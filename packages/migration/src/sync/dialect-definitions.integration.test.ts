@@ -3,7 +3,7 @@
 import { type DatabaseServer, startMariadb, startMysql } from "@skein/servers";
 import { afterAll, beforeAll, describe, expect, test } from "vitest";
 import { cascade, oneRow, withParent } from "./testing/dialect-histories.ts";
-import { catchUp, dumpAndLoad, prepare, reportedDifferences, watchDifferences } from "./testing/history.ts";
+import { catchUp, check, dumpAndLoad, prepare, reportedDifferences, watchDifferences } from "./testing/history.ts";
 import { world } from "./testing/running-unit.ts";
 
 const servers = new AsyncDisposableStack();
@@ -239,6 +239,18 @@ describe("definitions", () => {
       "the definition of `d`.`v` differs in the target: column id: automatic value is AUTO_INCREMENT in the source and none in the target",
     ]);
   });
+});
+
+test.each([
+  ["RENAME TABLE t TO _t_old; INSERT _t_old VALUES (2); CREATE TABLE t (b INT)", ["_t_old", "t"]],
+  ["ALTER TABLE t RENAME TO _t_old; INSERT _t_old VALUES (2); CREATE TABLE t (b INT)", ["_t_old", "t"]],
+  ["CREATE TABLE _t_new (b INT); INSERT _t_new VALUES (3); RENAME TABLE t TO _t_old, _t_new TO t", ["_t_old", "t"]],
+  ["RENAME TABLE t TO _t_del; RENAME TABLE _t_gho TO t; DROP TABLE _t_del", ["t"]],
+])("while a shadow of gh-ost exists, %s reaches the other family", async (statements, tables) => {
+  const run = "CREATE /* gh-ost */ TABLE _t_gho LIKE t; ALTER /* gh-ost */ TABLE _t_gho ADD n INT; INSERT _t_gho (a) SELECT a FROM t";
+  const logged = `${run}; ${statements}; DROP TABLE IF EXISTS _t_gho`;
+  await check(mariadb10, mysql8, { copied: "CREATE TABLE t (a INT PRIMARY KEY); INSERT t VALUES (1)", logged });
+  expect(await mysql8.sql("SHOW TABLES FROM d")).toEqual(tables.map((name) => ({ Tables_in_d: name })));
 });
 
 test("MySQL's CREATE TABLE IF NOT EXISTS makes no table while a view has the name", async () => {

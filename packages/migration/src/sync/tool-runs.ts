@@ -10,7 +10,7 @@ import {
   schemaOfName,
 } from "@skein/mysql";
 import type { OnlineDdl, OnlineDdlRecord } from "../filter/core/online-ddl.ts";
-import { renamesOf } from "./core/rename-evidence.ts";
+import { type Rename, renamesOf } from "./core/rename-evidence.ts";
 import type { ShadowRows } from "./core/shadow-rows.ts";
 import type { PlaceName } from "./core/written-statement.ts";
 
@@ -30,6 +30,8 @@ export interface ToolRunsOptions {
   readonly isKnown: (table: PlaceName) => boolean;
   /** Reads ahead in the binlog. */
   readonly isCreatedByTool: (table: PlaceName) => Promise<boolean>;
+  /** Reads ahead for a shadow that takes this table's name. */
+  readonly isSwappedNext: (table: PlaceName) => Promise<boolean>;
   /** Under its routed name, which may be another table's. */
   readonly isInTarget: (table: PlaceName) => Promise<boolean>;
   /** Drops a table in the target that was followed like any other until now, and is still empty. */
@@ -93,6 +95,7 @@ export class ToolRuns {
       }
       return;
     }
+    if (!signature.test(event.sql)) await this.#noteRetired(renamesOf(outline, event.schema));
     if (outline.what === "drop table" || outline.what === "rename table") {
       for (const each of outline.names) {
         const of = schemaOfName(each, outline, event.schema);
@@ -121,6 +124,17 @@ export class ToolRuns {
     if (kind !== "shadow") return;
     const record = this.#guess(outline.what, schema, name, parsed);
     if (record !== null) await save(record, false);
+  }
+
+  /** A run that was given up leaves its shadow. A rename that looks like the first half of its swap is then the user's own. */
+  async #noteRetired(renames: readonly Rename[]): Promise<void> {
+    const { online, save, isSwappedNext } = this.#options;
+    for (const { from, to } of renames) {
+      if (!online.isToolRename(from.schema, from.name, to.name)) continue;
+      const successor = renames.find((next) => next.to.schema === from.schema && next.to.name === from.name)?.from;
+      if (successor === undefined ? await isSwappedNext(from) : online.isToolTable(successor.schema, successor.name)) continue;
+      for (const record of online.abandon(from.schema, from.name)) await save(record, false);
+    }
   }
 
   async #isShadowAtOnce(table: PlaceName): Promise<boolean> {

@@ -30,14 +30,18 @@ export async function isDroppedForSwap(
   const { online } = options;
   const [table, ...others] = outline.what === "drop table" ? concernedNames(outline, drop.schema) : [];
   if (table === undefined || others.length > 0 || drop.foreignKeyChecks === true) return false;
-  if (online?.hasShadow(table.schema, table.name) !== true) return false;
+  return online?.hasShadow(table.schema, table.name) === true && (await isSwappedNext(options, table, drop, signal));
+}
+
+/** Whether the next statement about a table that was just dropped or renamed gives its name to a tool's shadow. */
+export async function isSwappedNext(options: Options, table: PlaceName, statement: QueryEvent, signal: AbortSignal): Promise<boolean> {
   const isSwap: Judge = (event) => {
     if (event.kind !== "query") return null;
     const next = outlineOf(options, event);
     if (next === null || !concernedNames(next, event.schema).some(sameAs(table))) return null;
-    return renamesOf(next, event.schema).some(({ from, to }) => sameAs(table)(to) && online.isToolTable(from.schema, from.name));
+    return renamesOf(next, event.schema).some(({ from, to }) => sameAs(table)(to) && options.online?.isToolTable(from.schema, from.name));
   };
-  return await lookAhead(options, drop, isSwap, signal);
+  return await lookAhead(options, statement, isSwap, signal);
 }
 
 /** Several parts ask about one statement. They must agree, and looking ahead may take seconds. */

@@ -66,7 +66,7 @@ export interface OnlineDdlRecord {
   readonly isDetached?: true;
   /** A statement changed the real table in a way that the tool does not carry over to the shadow. */
   readonly isBypassed?: true;
-  /** The run was given up, and a later one works on the table with another shadow. */
+  /** The run was given up: a later one works on the table with another shadow, or the table was renamed. */
   readonly isAbandoned?: true;
 }
 
@@ -194,6 +194,11 @@ export class OnlineDdl {
   /** The shadows of a table that is truncated or altered, now marked as having missed that. */
   bypass(schema: string, realTable: string): OnlineDdlRecord[] {
     return this.#shadowsOf(schema, realTable).map((record) => this.#keep({ ...record, isBypassed: true }));
+  }
+
+  /** The shadows of a table that has left its name without them, now marked as those of no run. */
+  abandon(schema: string, realTable: string): OnlineDdlRecord[] {
+    return this.#shadowsOf(schema, realTable).map((record) => this.#keep({ ...record, isDetached: true, isAbandoned: true }));
   }
 
   recordOf(schema: string, shadow: string): OnlineDdlRecord | undefined {

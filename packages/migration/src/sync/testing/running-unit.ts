@@ -102,7 +102,7 @@ export function expectSameLists(expected: readonly string[], found: readonly str
 
 /** Views are not migrated. */
 const namesQuery = (schema: string): string =>
-  `SELECT TABLE_NAME name FROM information_schema.TABLES WHERE TABLE_SCHEMA = '${schema}' AND TABLE_TYPE <> 'VIEW' ORDER BY 1`;
+  `SELECT TABLE_NAME name FROM information_schema.TABLES WHERE TABLE_SCHEMA = '${schema}' AND TABLE_TYPE <> 'VIEW' ORDER BY HEX(TABLE_NAME)`;
 
 export async function expectEqual(source: DatabaseServer, target: DatabaseServer, schema: string): Promise<number> {
   const query = namesQuery(schema);
