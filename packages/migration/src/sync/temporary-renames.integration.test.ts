@@ -16,3 +16,16 @@ test.each([
   });
   expect(await target.sql("SHOW TABLES FROM d")).toEqual([{ Tables_in_d: "t" }]);
 });
+
+const hidden = "CREATE TEMPORARY TABLE t (id INT); RENAME TABLE t TO scratch";
+
+test.each([
+  `${hidden}; RENAME TABLE t TO old`,
+  `${hidden}; INSERT t VALUES (2); DROP TABLE t`,
+  `RENAME TABLE t TO old; ${hidden}; INSERT old VALUES (2); RENAME TABLE old TO older`,
+  "RENAME TABLE t TO old; DROP TABLE IF EXISTS old",
+])("a temporary table is told from the real one although that has left its name since: %s", async (logged) => {
+  await using source = await startMariadb(world);
+  await using target = await startMariadb(world);
+  await check(source, target, { copied: "CREATE TABLE t (id INT PRIMARY KEY); INSERT t VALUES (1); CREATE TABLE u SELECT 1 id", logged });
+});

@@ -45,8 +45,9 @@ async function kindOf(
   event: QueryEvent,
   signal: AbortSignal,
 ): Promise<RenameKind> {
-  if (!present.has(keyOfPlace(rename.from))) return "real";
-  const evidence = new RenameEvidence(rename, renames);
+  const isThere = { from: present.has(keyOfPlace(rename.from)), to: present.has(keyOfPlace(rename.to)) };
+  if (!isThere.from && isThere.to) return "real";
+  const evidence = new RenameEvidence(rename, renames, { areBothGone: !isThere.from });
   for await (const later of options.history.since(event.end, signal)) {
     let kind: RenameKind | null = null;
     if (later.kind === "rows") kind = evidence.ofRows(later.table);
@@ -56,7 +57,7 @@ async function kindOf(
     }
     if (kind !== null) return kind;
   }
-  return evidence.atEnd({ from: true, to: present.has(keyOfPlace(rename.to)) });
+  return evidence.atEnd(isThere);
 }
 
 async function atSource({ source }: Options, renames: readonly Rename[], signal: AbortSignal): Promise<Present> {

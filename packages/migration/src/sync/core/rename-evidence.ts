@@ -64,15 +64,21 @@ function isFoundAgain(place: PlaceName, later: readonly Rename[]): boolean {
 
 const newView = /^CREATE (?:OR REPLACE )?ALGORITHM=.*? SQL SECURITY \w+ VIEW (?:`((?:[^`]|``)+)`\.)?`((?:[^`]|``)+)`/;
 
-/** Examines later uses of both names. The first conclusive one decides. */
+/**
+ * Examines later uses of both names. The first conclusive one decides. If the source has neither by now, the rename counts as real unless
+ * both agree: the old name is used again, and the new one is not.
+ */
 export class RenameEvidence {
   readonly #rename: Rename;
   /** Names for which later events can still be evidence. */
   readonly #telling: Set<string>;
+  readonly #areBothGone: boolean;
+  #isOldNameUsed = false;
 
   /** `all`: what the same statement renamed. */
-  constructor(rename: Rename, all: readonly Rename[]) {
+  constructor(rename: Rename, all: readonly Rename[], { areBothGone = false } = {}) {
     this.#rename = rename;
+    this.#areBothGone = areBothGone;
     this.#telling = new Set([keyOfPlace(rename.from)]);
     // In RENAME TABLE a TO b, b TO c nothing is b afterwards.
     if (!all.slice(all.indexOf(rename) + 1).some(({ from }) => keyOfPlace(from) === keyOfPlace(rename.to)))
@@ -87,6 +93,8 @@ export class RenameEvidence {
   /** Null if it is inconclusive. */
   ofStatement(outline: StatementOutline, defaultSchema: string): RenameKind | null {
     if (outline.isTemporary) return null;
+    if (this.#areBothGone && outline.what === "drop database" && outline.names[0]?.schema === this.#rename.to.schema)
+      return this.#kindOfGone();
     // MariaDB logs CREATE TABLE IF NOT EXISTS only if it created the table, but always logs DROP TABLE IF EXISTS.
     const isCreate = /^create (?:table|sequence)/.test(outline.what);
     const saysNothing = outline.orReplace || (outline.ifExists && !isCreate);
@@ -94,7 +102,7 @@ export class RenameEvidence {
       if (each.role !== "subject" && each.role !== "newName") continue;
       const key = keyOf(schemaOfName(each, outline, defaultSchema), each.name);
       if (saysNothing) {
-        this.#telling.delete(key);
+        if (this.#telling.delete(key) && this.#areBothGone) return "real";
         continue;
       }
       const kind = this.#tell(key, each.role === "subject" && !isCreate);
@@ -112,6 +120,7 @@ export class RenameEvidence {
 
   /** At the end of the binlog, decides from the tables that existed when the scan started. */
   atEnd(isThere: { readonly from: boolean; readonly to: boolean }): RenameKind {
+    if (this.#areBothGone) return this.#kindOfGone();
     const { from, to } = this.#rename;
     // Both names were dropped or replaced, so the target ends up the same either way.
     return this.#tell(keyOfPlace(from), isThere.from) ?? this.#tell(keyOfPlace(to), isThere.to) ?? "real";
@@ -119,7 +128,17 @@ export class RenameEvidence {
 
   #tell(key: string, wasThere: boolean): RenameKind | null {
     if (!this.#telling.has(key)) return null;
-    return wasThere === (key === keyOfPlace(this.#rename.from)) ? "temporary" : "real";
+    const isOldName = key === keyOfPlace(this.#rename.from);
+    if (wasThere !== isOldName) return "real";
+    if (!this.#areBothGone) return "temporary";
+    if (!isOldName) return this.#kindOfGone();
+    this.#telling.delete(key);
+    this.#isOldNameUsed = true;
+    return null;
+  }
+
+  #kindOfGone(): RenameKind {
+    return this.#isOldNameUsed && this.#telling.has(keyOfPlace(this.#rename.to)) ? "temporary" : "real";
   }
 }
 
