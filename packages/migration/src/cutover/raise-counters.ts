@@ -15,11 +15,11 @@ export async function raiseCounters({ servers, say }: RunContext, pairings: read
   for (const { id, sources, target } of pairings) {
     let next = 0n;
     for (const source of sources) {
-      const own = nextNumberOf(await tableText(servers, source, signal));
+      const own = nextNumberOf(await createTextAt(servers, source, signal));
       if (own > next) next = own;
     }
     if (next <= 1n) continue;
-    const there = await tableText(servers, target, signal);
+    const there = await createTextAt(servers, target, signal);
     if (!/^ {2}`.* AUTO_INCREMENT\b/m.test(there) || nextNumberOf(there) >= next) continue;
     using lease = await servers.target.pool.acquire(signal);
     const kept = lease.connection.isTiDB ? "" : keptDefaults(await showTable(lease.connection, target, signal));
@@ -35,7 +35,7 @@ export async function raiseCounters({ servers, say }: RunContext, pairings: read
 }
 
 /** Empty if there is no such table. MySQL's information_schema would give a cached counter. */
-async function tableText(servers: Servers, { server, schema, name }: TablePlace, signal: AbortSignal): Promise<string> {
+async function createTextAt(servers: Servers, { server, schema, name }: TablePlace, signal: AbortSignal): Promise<string> {
   try {
     return (await servers.at(server).pool.query(`SHOW CREATE TABLE ${bytesOf(quoteTable(schema, name))}`, signal)).rows[0]?.[1] ?? "";
   } catch (error) {

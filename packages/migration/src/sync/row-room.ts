@@ -4,8 +4,8 @@
  */
 
 import { quoteTable } from "@skein/mysql";
+import { asInSource } from "../copy/structures.ts";
 import { bytesOf } from "../target/core/meta-tables.ts";
-import { lenientMode } from "../target/core/strictness.ts";
 import type { Target } from "../target/target.ts";
 import { refusalIn } from "../target/target-errors.ts";
 import type { PlaceName } from "./core/written-statement.ts";
@@ -25,6 +25,6 @@ export async function withRoomInRows(
     if (refusalIn(error)?.errno !== rowTooLarge) throw error;
   }
   const rebuild = `ALTER TABLE ${quoteTable(table.schema, table.name)} FORCE`;
-  await target.ddl(bytesOf(rebuild), { signal, assignments: [`sql_mode = '${lenientMode}'`] });
+  await target.ddl(bytesOf(rebuild), { signal, assignments: asInSource });
   return await alter();
 }

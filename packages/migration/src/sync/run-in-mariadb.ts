@@ -2,8 +2,8 @@
 import { type DdlStatement, quoteTable } from "@skein/mysql";
 import { runOwnAlter } from "../copy/own-alters.ts";
 import { nextNumberOf } from "../copy/source.ts";
+import { asInSource } from "../copy/structures.ts";
 import { bytesOf } from "../target/core/meta-tables.ts";
-import { lenientMode } from "../target/core/strictness.ts";
 import type { Target } from "../target/target.ts";
 import { refusalIn } from "../target/target-errors.ts";
 
@@ -30,9 +30,6 @@ export async function runInMariadb(
   const before = await counter();
   const isNew = await execute();
   if (before > 0n && (await counter()) < before)
-    await runOwnAlter(target, place, `ALTER TABLE ${table} AUTO_INCREMENT = ${before}`, {
-      signal,
-      assignments: [`sql_mode = '${lenientMode}'`],
-    });
+    await runOwnAlter(target, place, `ALTER TABLE ${table} AUTO_INCREMENT = ${before}`, { signal, assignments: asInSource });
   return isNew;
 }
