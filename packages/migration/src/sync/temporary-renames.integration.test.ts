@@ -24,6 +24,12 @@ test.each([
   `${hidden}; INSERT t VALUES (2); DROP TABLE t`,
   `RENAME TABLE t TO old; ${hidden}; INSERT old VALUES (2); RENAME TABLE old TO older`,
   "RENAME TABLE t TO old; DROP TABLE IF EXISTS old",
+  `${hidden}; DROP TABLE IF EXISTS t`,
+  `${hidden}; RENAME TABLE scratch TO other`,
+  `${hidden}; CREATE OR REPLACE TABLE t SELECT 5 id`,
+  `RENAME TABLE t TO old; ${hidden}; CREATE TABLE t SELECT 5 id`,
+  `${hidden}; DROP TEMPORARY TABLE scratch; RENAME TABLE t TO scratch, u TO t; DROP TABLE scratch`,
+  "CREATE DATABASE e; CREATE TABLE e.t SELECT 1 id; CREATE TEMPORARY TABLE e.t (id INT); RENAME TABLE e.t TO scratch; DROP DATABASE e",
 ])("a temporary table is told from the real one although that has left its name since: %s", async (logged) => {
   await using source = await startMariadb(world);
   await using target = await startMariadb(world);

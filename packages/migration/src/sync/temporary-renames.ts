@@ -47,7 +47,7 @@ async function kindOf(
 ): Promise<RenameKind> {
   const isThere = { from: present.has(keyOfPlace(rename.from)), to: present.has(keyOfPlace(rename.to)) };
   if (!isThere.from && isThere.to) return "real";
-  const evidence = new RenameEvidence(rename, renames, { areBothGone: !isThere.from });
+  const evidence = new RenameEvidence(rename, renames);
   for await (const later of options.history.since(event.end, signal)) {
     let kind: RenameKind | null = null;
     if (later.kind === "rows") kind = evidence.ofRows(later.table);

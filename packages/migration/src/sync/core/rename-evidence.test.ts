@@ -23,7 +23,8 @@ test.each([
   ["ALTER TABLE u ADD v INT", "real"],
   ["DROP TABLE u", "real"],
   ["ALTER TABLE t ADD v INT", "temporary"],
-  ["RENAME TABLE t TO w", "temporary"],
+  ["RENAME TABLE t TO u", "temporary"],
+  ["RENAME TABLE t TO w", null],
   ["TRUNCATE TABLE s.t", "temporary"],
   ["CREATE TABLE u (id INT)", "temporary"],
   ["DROP TABLE IF EXISTS t", null],
@@ -40,7 +41,14 @@ test.each([
   [["CREATE OR REPLACE TABLE t (id INT)", "TRUNCATE TABLE t", "DROP TABLE u"], both, "real"],
   [["DROP TABLE IF EXISTS u"], both, "temporary"],
   [["DROP TABLE IF EXISTS t, u", "CREATE TABLE u (id INT)"], both, "real"],
-] as const)("after DROP IF EXISTS of one name, only the other is evidence: %j", (statements, isThere, expected) => {
+  [["DROP TABLE IF EXISTS t"], { from: false, to: false }, "temporary"],
+  [["RENAME TABLE u TO w"], { from: true, to: false }, "temporary"],
+  [["RENAME TABLE u TO w"], { from: false, to: false }, "real"],
+  [["DROP DATABASE s", "CREATE TABLE u (id INT)"], both, "real"],
+  [["RENAME TABLE t TO w"], { from: false, to: false }, "temporary"],
+  [["RENAME TABLE t TO w", "CREATE TABLE t (id INT)"], both, "real"],
+  [["RENAME TABLE t TO w", "DROP TABLE IF EXISTS u"], { from: false, to: false }, "real"],
+] as const)("after one name was dropped or perhaps renamed, only the other is evidence: %j", (statements, isThere, expected) => {
   const evidence = new RenameEvidence(rename, [rename]);
   expect(weigh(evidence, ...statements) ?? evidence.atEnd(isThere)).toBe(expected);
 });

@@ -64,21 +64,17 @@ function isFoundAgain(place: PlaceName, later: readonly Rename[]): boolean {
 
 const newView = /^CREATE (?:OR REPLACE )?ALGORITHM=.*? SQL SECURITY \w+ VIEW (?:`((?:[^`]|``)+)`\.)?`((?:[^`]|``)+)`/;
 
-/**
- * Examines later uses of both names. The first conclusive one decides. If the source has neither by now, the rename counts as real unless
- * both agree: the old name is used again, and the new one is not.
- */
+/** Examines later uses of both names. The first conclusive one decides. */
 export class RenameEvidence {
   readonly #rename: Rename;
   /** Names for which later events can still be evidence. */
   readonly #telling: Set<string>;
-  readonly #areBothGone: boolean;
-  #isOldNameUsed = false;
+  /** Names that a later rename uses as if this one had not happened. */
+  readonly #contradicted = new Set<string>();
 
   /** `all`: what the same statement renamed. */
-  constructor(rename: Rename, all: readonly Rename[], { areBothGone = false } = {}) {
+  constructor(rename: Rename, all: readonly Rename[]) {
     this.#rename = rename;
-    this.#areBothGone = areBothGone;
     this.#telling = new Set([keyOfPlace(rename.from)]);
     // In RENAME TABLE a TO b, b TO c nothing is b afterwards.
     if (!all.slice(all.indexOf(rename) + 1).some(({ from }) => keyOfPlace(from) === keyOfPlace(rename.to)))
@@ -93,22 +89,25 @@ export class RenameEvidence {
   /** Null if it is inconclusive. */
   ofStatement(outline: StatementOutline, defaultSchema: string): RenameKind | null {
     if (outline.isTemporary) return null;
-    if (this.#areBothGone && outline.what === "drop database" && outline.names[0]?.schema === this.#rename.to.schema)
-      return this.#kindOfGone();
+    if (outline.what === "drop database") {
+      for (const place of [this.#rename.from, this.#rename.to])
+        if (place.schema === outline.names[0]?.schema) this.#telling.delete(keyOfPlace(place));
+      return this.#kindIfUntold();
+    }
     // MariaDB logs CREATE TABLE IF NOT EXISTS only if it created the table, but always logs DROP TABLE IF EXISTS.
     const isCreate = /^create (?:table|sequence)/.test(outline.what);
     const saysNothing = outline.orReplace || (outline.ifExists && !isCreate);
     for (const each of outline.names) {
       if (each.role !== "subject" && each.role !== "newName") continue;
       const key = keyOf(schemaOfName(each, outline, defaultSchema), each.name);
-      if (saysNothing) {
-        if (this.#telling.delete(key) && this.#areBothGone) return "real";
-        continue;
-      }
-      const kind = this.#tell(key, each.role === "subject" && !isCreate);
-      if (kind !== null) return kind;
+      const kind = saysNothing ? null : this.#tell(key, each.role === "subject" && !isCreate);
+      // A later rename may concern a temporary table itself. Only one that takes the old name is trusted, as in a swap.
+      const isProof = outline.what !== "rename table" || (kind === "real" && each.role === "newName");
+      if (kind !== null && isProof) return kind;
+      if (kind === "temporary") this.#contradicted.add(key);
+      this.#telling.delete(key);
     }
-    return null;
+    return this.#kindIfUntold();
   }
 
   /** A new view shows that no table had its name. MariaDB logs the statement in a form of its own. */
@@ -120,25 +119,19 @@ export class RenameEvidence {
 
   /** At the end of the binlog, decides from the tables that existed when the scan started. */
   atEnd(isThere: { readonly from: boolean; readonly to: boolean }): RenameKind {
-    if (this.#areBothGone) return this.#kindOfGone();
     const { from, to } = this.#rename;
-    // Both names were dropped or replaced, so the target ends up the same either way.
     return this.#tell(keyOfPlace(from), isThere.from) ?? this.#tell(keyOfPlace(to), isThere.to) ?? "real";
   }
 
   #tell(key: string, wasThere: boolean): RenameKind | null {
     if (!this.#telling.has(key)) return null;
-    const isOldName = key === keyOfPlace(this.#rename.from);
-    if (wasThere !== isOldName) return "real";
-    if (!this.#areBothGone) return "temporary";
-    if (!isOldName) return this.#kindOfGone();
-    this.#telling.delete(key);
-    this.#isOldNameUsed = true;
-    return null;
+    return wasThere === (key === keyOfPlace(this.#rename.from)) ? "temporary" : "real";
   }
 
-  #kindOfGone(): RenameKind {
-    return this.#isOldNameUsed && this.#telling.has(keyOfPlace(this.#rename.to)) ? "temporary" : "real";
+  /** Null while a name can still tell. If both were dropped or replaced, the target ends up the same either way. */
+  #kindIfUntold(): RenameKind | null {
+    if (this.#telling.size > 0) return null;
+    return this.#contradicted.size === 2 ? "temporary" : "real";
   }
 }
 
