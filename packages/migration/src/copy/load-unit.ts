@@ -36,6 +36,7 @@ import { type LoadedTable, prepareLoadedTables } from "./loaded-tables.ts";
 import { checkOtherShards } from "./lost-shards.ts";
 import { openDumpFolder } from "./open-dump-folder.ts";
 import { registerTargets } from "./register-targets.ts";
+import { nextNumberOf } from "./source.ts";
 import { explainDuplicate, finishTargetTable, linkForeignKeys, targetName } from "./structures.ts";
 import { tableDifferences } from "./table-differences.ts";
 import { dumpRisks, warnOfOtherWriters } from "./target-risks.ts";
@@ -292,8 +293,8 @@ class LoadUnit implements Unit {
     await this.#warnOfFiles(target, "strays", strays, "is not understood and was not loaded", signal);
     const empty = isOwn ? [] : this.#files.filter(({ sizeBytes }) => sizeBytes === 0).map(({ name }) => name);
     await this.#warnOfFiles(target, "empty", empty, "is empty and may have lost its rows", signal);
-    for (const { definition, route, nextNumber } of tables.values()) {
-      await finishTargetTable(target, definition, route, { isOurs: false, nextNumber }, signal);
+    for (const { definition, route, create } of tables.values()) {
+      await finishTargetTable(target, definition, route, { isOurs: false, nextNumber: nextNumberOf(create) }, signal);
       await linkForeignKeys(target, definition, route, signal);
     }
     await warnOfOtherWriters(run, tables.values(), signal);

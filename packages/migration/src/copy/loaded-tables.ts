@@ -25,7 +25,7 @@ import { orderOfKinds, tableKind, takesSequences } from "./core/row-rules.ts";
 import { SqlSplitter, subjectOf, withoutLeadingComments } from "./core/split-sql.ts";
 import { type DumpContents, statementBytesMax } from "./dump-contents.ts";
 import { type DumpFolder, readWhole } from "./dump-folder.ts";
-import { nextNumberOf, type SourceSchema } from "./source.ts";
+import type { SourceSchema } from "./source.ts";
 import { createSchema, prepareTargetTable, type TargetTablePlace } from "./structures.ts";
 
 const schemaBytesMax = 64 * 1024 * 1024;
@@ -37,7 +37,6 @@ export interface LoadedTable {
   readonly create: string;
   readonly definition: TableDefinition;
   readonly place: TargetTablePlace;
-  readonly nextNumber: bigint;
   /** In its CREATE TABLE, as a ByteString. It differs from `table` if the files were renamed. */
   readonly writtenName: string | null;
 }
@@ -87,7 +86,7 @@ export async function prepareLoadedTables(load: Load, signal: AbortSignal): Prom
     const exactDefaults = async () => floatDefaultsIn(create);
     const place = await prepareTargetTable(target, source, route, signal, { flavor, router, log, exactDefaults });
     const writtenName = subjectOf(bytesOf(create));
-    tables.set(`${schema}\0${table}`, { schema, table, route, create, definition, place, writtenName, nextNumber: nextNumberOf(create) });
+    tables.set(`${schema}\0${table}`, { schema, table, route, create, definition, place, writtenName });
   }
   return { tables, schemas: defaults };
 }

@@ -3,7 +3,7 @@ import { MysqlServerError, quoteTable } from "@skein/mysql";
 import { isStructureChange, type Pairing, type TablePlace } from "../compare/catalog.ts";
 import { showTable } from "../compare/definitions.ts";
 import type { Servers } from "../compare/servers.ts";
-import { keptDefaults } from "../copy/own-alters.ts";
+import { counterAlter } from "../copy/core/own-alter-text.ts";
 import { nextNumberOf } from "../copy/source.ts";
 import { useExplicitTimestamps } from "../target/control.ts";
 import { bytesOf } from "../target/core/meta-tables.ts";
@@ -22,8 +22,8 @@ export async function raiseCounters({ servers, say }: RunContext, pairings: read
     const there = await createTextAt(servers, target, signal);
     if (!/^ {2}`.* AUTO_INCREMENT\b/m.test(there) || nextNumberOf(there) >= next) continue;
     using lease = await servers.target.pool.acquire(signal);
-    const kept = lease.connection.isTiDB ? "" : keptDefaults(await showTable(lease.connection, target, signal));
-    const alter = `ALTER TABLE ${quoteTable(target.schema, target.name)} AUTO_INCREMENT = ${next}${kept}`;
+    const shown = lease.connection.isTiDB ? null : await showTable(lease.connection, target, signal);
+    const alter = counterAlter(target, next, shown?.exactDefaults ?? null);
     await useExplicitTimestamps(lease.connection, signal);
     try {
       await lease.connection.executeAll([`SET SESSION lock_wait_timeout = ${lockWaitSeconds}`, bytesOf(alter)], signal);

@@ -12,6 +12,7 @@ import {
   type RowsEvent,
   type TableMap,
 } from "@skein/mysql";
+import { isCounterAlter } from "../../copy/core/own-alter-text.ts";
 import { foldedKeyOf } from "../../sync/core/table-key.ts";
 import type { Pairing } from "../catalog.ts";
 import { type ComparedTable, nameOf, type Side, type SideColumn } from "./compared-table.ts";
@@ -43,10 +44,6 @@ const keyCountMax = 400_000;
 
 const harmless =
   /^(?:grant|revoke|flush|analyze|optimize|set|(?:create|alter) database|\w+ (?:view|trigger|procedure|function|package|event|user|role))$/;
-
-/** As a cutover raises it, with the defaults that the server would round. */
-const setsCounter =
-  /^ALTER TABLE `(?:[^`]|``)+`\.`(?:[^`]|``)+` AUTO_INCREMENT = \d+(?:, ALTER COLUMN `(?:[^`]|``)+` SET DEFAULT [-+.\de]+)*$/;
 
 interface Watcher {
   readonly pairing: Pairing;
@@ -99,7 +96,7 @@ export class ChangeReader {
 
   addStatement(event: QueryEvent, flavor: "mysql" | "mariadb", changes: Changes): void {
     const outline = unlessCoded(() => outlineStatement(event.sql, { flavor }) ?? { what: "set", names: [] });
-    if (outline !== null && (harmless.test(outline.what) || setsCounter.test(event.sql))) return;
+    if (outline !== null && (harmless.test(outline.what) || isCounterAlter(event.sql))) return;
     if (outline === null || outline.names.length === 0) return this.addEverything(changes);
     for (const { schema = event.schema, name, role } of outline.names) {
       if (role === "like" || role === "referenced" || role === "qualifier") continue;
