@@ -123,6 +123,21 @@ export function targetContract(open: () => Promise<TargetBench>): void {
       expect(await bench.rows("k")).toEqual(["1,1", "2,2", "3,3", "3,3", "4,4", way === "transaction" ? "5,5" : "4,4"]);
     });
 
+  check("every way to read sees what was committed", async (target) => {
+    const store = createCheckpointStore(target, "mariadb", "server-1");
+    await store.load();
+    await store.save({ position: at(10), horizon: null }, []);
+    const sql =
+      "SELECT binlog_name, binlog_pos, exit_safe_binlog_pos FROM `dm_meta`.`task_syncer_checkpoint` WHERE `is_global` = 1 LOCK IN SHARE MODE";
+    const { signal } = new AbortController();
+    const answers = [
+      await target.query(sql, signal),
+      await target.queryTable(sql, signal),
+      await target.readTables((connection) => connection.query(sql, signal), signal),
+    ];
+    for (const { rows } of answers) expect(rows.map((row) => row.slice(0, 2))).toEqual([["bin.000001", "10"]]);
+  });
+
   check("the next owner reads the checkpoint as it was written", async (target, bench) => {
     const store = createCheckpointStore(target, "mariadb", "server-1");
     expect(await store.load()).toEqual({ global: null, tables: [] });
