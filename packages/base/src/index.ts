@@ -91,7 +91,7 @@ export {
 } from "./logger.ts";
 export { isAbort, TaskGroup } from "./task-group.ts";
 export { type TimeLimit, timeLimit } from "./time-limit.ts";
-export { turnOf } from "./turn.ts";
+export { ownTurnOf, turnOf } from "./turn.ts";
 export { unlessAborted } from "./unless-aborted.ts";
 export { type Build, builtFrom, isInstalled, isWritableCheckout, skeinFolder } from "./world/build.ts";
 export { freePort, freePorts, isPortFree } from "./world/free-port.ts";

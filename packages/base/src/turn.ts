@@ -4,3 +4,12 @@ import type { World } from "./world/world.ts";
 export function turnOf(clock: Pick<World["clock"], "afterTurn">): Promise<void> {
   return new Promise((resolve) => clock.afterTurn(resolve));
 }
+
+const lastTurns = new WeakMap<object, Promise<void>>();
+
+/** Like `turnOf`, but callers get a turn each, in order. The slices of several busy tasks would otherwise add up in one turn. */
+export function ownTurnOf(clock: Pick<World["clock"], "afterTurn">): Promise<void> {
+  const turn = (lastTurns.get(clock) ?? Promise.resolve()).then(() => turnOf(clock));
+  lastTurns.set(clock, turn);
+  return turn;
+}

@@ -5,7 +5,7 @@
  *   check   those rows on both servers ──▶ equal rows leave, differences move towards confirmation
  */
 
-import { TaskGroup, turnOf, type World } from "@skein/base";
+import { ownTurnOf, TaskGroup, type World } from "@skein/base";
 import { dmErrors } from "../errors.ts";
 import { type CatalogOptions, isStructureChange, type Pairing, readCatalog } from "./catalog.ts";
 import { ChangeLog, isAtOrAfter, type LogMark, logEnd } from "./change-log.ts";
@@ -123,7 +123,7 @@ export class LiveComparison {
       const ledger = this.#tables.get(id)?.ledger;
       for (const [key, action] of keys) {
         ledger?.change(key, action);
-        if (++count % turnKeysMax === 0) await turnOf(this.#options.world.clock);
+        if (++count % turnKeysMax === 0) await ownTurnOf(this.#options.world.clock);
       }
     }
     for (const id of changes.whole) this.#tables.get(id)?.ledger.changeAll();

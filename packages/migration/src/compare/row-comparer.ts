@@ -1,6 +1,6 @@
 /** Compares what the servers hold now. Rows are read and compared here, so no server function can hide a difference. */
 
-import { TaskGroup, turnOf } from "@skein/base";
+import { ownTurnOf, TaskGroup } from "@skein/base";
 import { type ByteString, MysqlServerError, parseTextRow } from "@skein/mysql";
 import { streamWhole } from "../copy/whole-values.ts";
 import { isStructureChange } from "./catalog.ts";
@@ -202,7 +202,7 @@ export class RowComparer {
           visit(isVerbatim ? packet : imageOf(table, parseTextRow(bytes, start, end, columns.length, "latin1")), packet, origin);
         }
         // A fast server would otherwise keep the worker from its heartbeats.
-        await turnOf(this.#servers.clock);
+        await ownTurnOf(this.#servers.clock);
       }
     };
     await using group = new TaskGroup(outer);

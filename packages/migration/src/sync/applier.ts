@@ -7,7 +7,7 @@
  * as done is written after all its lanes are committed, or, for a batch of one lane, in its transaction. Changes that may be applied only
  * once record their position in the same transaction.
  */
-import { turnOf, type World } from "@skein/base";
+import { ownTurnOf, type World } from "@skein/base";
 import { type Connection, type Position, quoteTable, type Row } from "@skein/mysql";
 import { dmErrors } from "../errors.ts";
 import type { SourceShards } from "../shard/source-shards.ts";
@@ -85,6 +85,8 @@ interface Batch {
 }
 
 const turnRowsMax = 8_000;
+/** Smaller batches are planned too quickly to hold up anything else. */
+const ownTurnChangesMin = 1_000;
 /** While batches follow each other. A worker that keeps losing its source would otherwise repeat the same changes forever. */
 const busyFlushMsMax = 2000;
 
@@ -288,6 +290,7 @@ export class Applier {
 
   async #apply(batch: Batch): Promise<void> {
     const { limits, world, shards, signal } = this.#options;
+    if (batch.changes.changeCount >= ownTurnChangesMin) await ownTurnOf(world.clock);
     const lanes = planBatch(batch.changes, limits);
     if (lanes.length === 0) return;
     await world.faults.at("sync:batch");
@@ -322,7 +325,7 @@ export class Applier {
       rows += lane.rowCount;
       if (rows < turnRowsMax) continue;
       rows = 0;
-      await turnOf(world.clock);
+      await ownTurnOf(world.clock);
     }
     const results = await Promise.allSettled(running);
     const failed = results.find((result) => result.status === "rejected");

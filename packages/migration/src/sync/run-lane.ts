@@ -1,6 +1,6 @@
 /** A lane and its checkpoint as one transaction of the target. */
 
-import { turnOf, type World } from "@skein/base";
+import { ownTurnOf, type World } from "@skein/base";
 import { type ByteString, type Connection, MysqlServerError, type ResultSet } from "@skein/mysql";
 import type { Target, TransactionOptions } from "../target/target.ts";
 import { Overtaken, StatementFailure } from "../target/target-errors.ts";
@@ -113,8 +113,8 @@ function failIn(statements: readonly ByteString[]): (error: unknown) => never {
   };
 }
 
-/** From a socket's callback, one `turnOf` returns before any timer has run. */
+/** From a socket's callback, the first turn can begin before any timer has run. */
 async function afterTimers(clock: Pick<World["clock"], "afterTurn">): Promise<void> {
-  await turnOf(clock);
-  await turnOf(clock);
+  await ownTurnOf(clock);
+  await ownTurnOf(clock);
 }
