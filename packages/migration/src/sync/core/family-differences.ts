@@ -40,7 +40,7 @@ export function familyDifference(
   const isReformatted = to === "json" ? targetFlavor === "mariadb" : isPacked(to) || (isPacked(from) && isBytesType(to));
   const replacesNulls = old.nullable && column.nullable === false;
   if (from === to && isReformatted && replacesNulls)
-    return { condition: `${nameLiteral(old.name)} IS NULL`, problem: `MySQL and MariaDB replace NULL in ${old.name} differently` };
+    return { condition: `${nameLiteral(old.name)} IS NULL`, problem: `the source and the target replace NULL in ${old.name} differently` };
   if (from !== to && isReformatted) {
     return {
       condition: replacesNulls ? "TRUE" : `${nameLiteral(old.name)} IS NOT NULL`,
@@ -73,13 +73,13 @@ export function familyDifference(
   if (/^(?:integer|decimal|float|bit)$/.test(typeFacts[from].family) && column.type.members?.some((member) => /^-?[\d.]+$/.test(member))) {
     return {
       condition: `${nameLiteral(old.name)} IS NOT NULL`,
-      problem: `MySQL and MariaDB disagree on whether a number in ${old.name} is a member's name or its position`,
+      problem: `the source and the target disagree on whether a number in ${old.name} is a member's name or its position`,
     };
   }
   const condition = unportableValues(old, column, table?.charset ?? "utf8mb4");
   return condition === null
     ? null
-    : { condition, problem: `MySQL and MariaDB convert some values of ${old.name} from ${from} to ${to} differently` };
+    : { condition, problem: `the source and the target convert some values of ${old.name} from ${from} to ${to} differently` };
 }
 
 /** That of an ENUM is its error value, which no default can name. */
@@ -96,7 +96,7 @@ export function replacedNulls(change: AlterTable["changes"][number], table: Tabl
     const isZero = defaultSql === "NULL" || isZeroOf(type?.name, defaultSql);
     if (isZero) return [];
     // The target knows best whether the column takes NULL. If it does not, IS NULL would match zero dates.
-    return { condition: `${nameLiteral(name)} <=> NULL`, problem: `MySQL and MariaDB replace NULL in ${name} differently` };
+    return { condition: `${nameLiteral(name)} <=> NULL`, problem: `the source and the target replace NULL in ${name} differently` };
   });
 }
 
@@ -175,7 +175,7 @@ function newColumnDifference(
   const everyRow = (problem: string) => ({ condition: "TRUE", problem });
   const isImplicit = nullable === false && defaultSql === undefined && generated === undefined;
   if (isImplicit && isPacked(type.name)) return everyRow(`MariaDB fills the new column ${name} with zeros, and MySQL with an empty string`);
-  if (dependsOnFamily(defaultSql)) return everyRow(`MySQL and MariaDB may compute the default of ${name} differently`);
+  if (dependsOnFamily(defaultSql)) return everyRow(`the source and the target may compute the default of ${name} differently`);
   if (type.name !== "json") return null;
   if (isImplicit) return everyRow(`MySQL fills the new column ${name} with JSON null, and MariaDB with an empty string`);
   const [, text] = /^\(\w*'(.*)'\)$/s.exec(defaultSql ?? "") ?? [];
