@@ -151,6 +151,22 @@ describe("a filter judges", () => {
     }
   });
 
+  test("DROP SYSTEM VERSIONING like a dropped column, so the history stays", async () => {
+    const versioned = "CREATE TABLE t (id INT PRIMARY KEY, v INT) WITH SYSTEM VERSIONING; INSERT t VALUES (1, 1), (2, 2)";
+    const logged =
+      "UPDATE t SET v = 3 WHERE id = 1; ALTER TABLE t DROP SYSTEM VERSIONING; UPDATE t SET v = 4 WHERE id = 1; DELETE FROM t WHERE id = 2";
+    const config = await prepare(source, target, { copied: versioned, logged });
+    await expect(catchUp({ ...config, filters: [filter("t", "incompatible ddl changes", "Error")] })).rejects.toMatchObject({
+      code: 36015,
+    });
+    const ignoring = { ...config, filters: [filter("t", "drop column")] };
+    await catchUp(ignoring);
+    await source.sql("INSERT d.t VALUES (2, 5)");
+    await catchUp(ignoring);
+    const values = (from: string) => target.sql(`SELECT GROUP_CONCAT(v ORDER BY v) v FROM ${from}`);
+    expect([await values("d.t"), await values("d.t FOR SYSTEM_TIME ALL")]).toEqual([[{ v: "4,5" }], [{ v: "1,2,3,4,5" }]]);
+  });
+
   test("the rows of a table whose CREATE it has ignored", async () => {
     const logged = "CREATE TABLE scratch LIKE u; INSERT scratch VALUES (1, 1); ALTER TABLE scratch ADD w INT; DELETE FROM scratch";
     await catchUp({ ...(await prepare(source, target, { copied, logged })), filters: [filter("scratch", "all")] });

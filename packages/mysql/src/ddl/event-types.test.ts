@@ -71,6 +71,7 @@ test.each([
   ["ALTER TABLE t DROP INDEX `primary`", "drop primary key"],
   ["ALTER TABLE t DROP CONSTRAINT `PRIMARY`", "drop primary key"],
   ["ALTER IGNORE TABLE t ADD UNIQUE (c)", "modify constraint"],
+  ["ALTER TABLE t DROP SYSTEM VERSIONING", "drop column"],
   ["ALTER TABLE t DISCARD TABLESPACE", "truncate table"],
   ["ALTER TABLE t DISCARD PARTITION p TABLESPACE", "truncate table partition"],
 ])("%s is %s", (sql, event) => {

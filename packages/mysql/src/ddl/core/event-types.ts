@@ -140,9 +140,11 @@ function changeEventTypes(change: AlterChange, before: TableDefinition | undefin
       return change.action === "REBUILD" ? ["rebuild table partition"] : [];
     case "maintenance":
       return change.text.toUpperCase() === "DISCARD TABLESPACE" ? ["truncate table"] : [];
+    case "systemVersioning":
+      // The history goes with the columns of its period.
+      return change.action === "drop" ? ["drop column"] : [];
     case "alterColumnVisibility":
     case "orderBy":
-    case "systemVersioning":
     case "addPeriod":
     case "dropPeriod":
       return [];
