@@ -1,5 +1,5 @@
 /** Tables that the source changes after their own copy, while the copy of others goes on. */
-import { seededRandom } from "@skein/base";
+import { nodeWorld, seededRandom } from "@skein/base";
 import { type DatabaseServer, startMariadb, startMysql } from "@skein/servers";
 import { repeatCommand, seeds } from "@skein/sim";
 import { afterAll, beforeAll, describe, expect, onTestFinished, test } from "vitest";
@@ -116,6 +116,36 @@ describe.each([
     await replicate();
     await using connection = await openSource(world, config.to, never);
     expect(await listWarnings(connection, config, never)).toMatchObject([{ warning: { code: 36178 } }]);
+  });
+
+  test.each([
+    ["Error", "incompatible ddl changes", "ALTER TABLE w DROP v", [36178]],
+    ["Error", "incompatible ddl changes", "TRUNCATE w", [36178]],
+    ["Ignore", "drop table", "DROP TABLE w", [36178]],
+    ["Ignore", "drop table", "DROP DATABASE d2", [36178]],
+    [
+      "Ignore",
+      "drop column",
+      "CREATE /* gh-ost */ TABLE _w_gho LIKE w; ALTER TABLE _w_gho DROP v; RENAME TABLE w TO _w_del, _w_gho TO w; DROP TABLE _w_del",
+      [36178],
+    ],
+    ["Error", "incompatible ddl changes", "ALTER TABLE w ADD x INT; DROP TABLE IF EXISTS never", []],
+    ["Ignore", "all ddl", "CREATE TABLE IF NOT EXISTS w (id INT)", []],
+  ] as const)("before its turn, a filter that says %s to %s meets %s: warnings %j", async (action, event, statement, codes) => {
+    const [source, target] = pair();
+    const others = "CREATE TABLE w (id INT PRIMARY KEY, v INT); INSERT w VALUES (1, 2); CREATE DATABASE d2; CREATE TABLE d2.w LIKE w";
+    onTestFinished(async () => void (await Promise.all([source, target].map((server) => server.sql("DROP DATABASE IF EXISTS d2")))));
+    await prepare(source, target, { copied: "DO 0", logged: `CREATE TABLE u (id INT PRIMARY KEY); INSERT u VALUES (1); ${others}` });
+    const filters = [{ schemaPattern: "d*", tablePattern: "", events: [event], sqlPatterns: [], action }];
+    const usual = testSubtask(source, target, { mode: "all", name: "overtaken", filters });
+    const config = { ...usual, dumper: { ...usual.dumper, threads: 1 } };
+    let turns = 0;
+    const at = async (point: string) => void (point === "copy:begin" && ++turns === 2 && (await source.sql(`USE d; ${statement}`)));
+    await using copy = createCopyUnit(nodeWorld({ faults: { at } }), config, { worker: "w1" });
+    await copy.run(never);
+    await using connection = await openSource(world, config.to, never);
+    await catchUp(config, world, await loadCopyState(connection, config, source.family, never));
+    expect((await listWarnings(connection, config, never)).map(({ warning }) => warning.code)).toEqual(codes);
   });
 
   test.each([

@@ -2,8 +2,10 @@
 import { nodeWorld, Secret } from "@skein/base";
 import { type DatabaseServer, openSql, startMariadb, startMysql } from "@skein/servers";
 import { afterAll, beforeAll, describe, expect, test } from "vitest";
+import type { SubtaskConfig } from "../config/subtask-config.ts";
 import { catchUp, copyWith, prepare } from "../sync/testing/history.ts";
 import { expectEqual, never, world } from "../sync/testing/running-unit.ts";
+import { listWarnings } from "../target/row-warning-store.ts";
 import { testSubtask } from "../testing/subtask.ts";
 import { loadCopyState } from "./copy-store.ts";
 import { createCopyUnit } from "./copy-unit.ts";
@@ -58,10 +60,13 @@ describe.each([
   const twoTables = `CREATE TABLE y (id INT PRIMARY KEY, v INT, w INT); CREATE TABLE z LIKE y; INSERT y VALUES (1, 3, 4);
     INSERT z VALUES ${Array.from({ length: 3000 }, (_, id) => `(${id}, 1, 2)`).join()}`;
 
-  /** Calls `change` once `y` and the first chunk of `z` are copied, and `begin` at each table's turn. Resumes if it throws. */
-  async function migrateChunks(change: () => Promise<unknown>, { begin = async () => {}, user = "" } = {}): Promise<void> {
+  /** Calls `change` once `y` and the first chunk of `z` are copied, and `begin` at each table's turn. Resumes if it throws. Returns the codes of the warnings. */
+  async function migrateChunks(
+    change: () => Promise<unknown>,
+    { begin = async () => {}, user = "", filters = [] as SubtaskConfig["filters"] } = {},
+  ): Promise<readonly number[]> {
     await prepare(source, target, { copied: "DO 0", logged: twoTables });
-    const usual = testSubtask(source, target, { mode: "all", name: "chunked" });
+    const usual = testSubtask(source, target, { mode: "all", name: "chunked", filters });
     const blockAllowList = { ...usual.blockAllowList, ignoreDbs: ["skein_mark"] };
     const from = user === "" ? usual.from : { ...usual.from, user, password: new Secret("") };
     const config = { ...usual, from, blockAllowList, dumper: { ...usual.dumper, threads: 1 } };
@@ -78,7 +83,8 @@ describe.each([
     });
     await using connection = await openSource(world, config.to, never);
     await catchUp(usual, world, await loadCopyState(connection, config, source.family, never));
-    expect(await expectEqual(source, target, "d")).toBeGreaterThanOrEqual(3000);
+    expect(await expectEqual(source, target, "d")).toBeGreaterThanOrEqual(filters.length === 0 ? 3000 : 1);
+    return (await listWarnings(connection, config, never)).map(({ warning }) => warning.code);
   }
 
   describe.each(["goes on", "is interrupted"])("between two chunks, while the copy %s", (way) => {
@@ -86,13 +92,24 @@ describe.each([
       "DROP TABLE y; RENAME TABLE z TO y; CREATE TABLE z LIKE y",
       "RENAME TABLE z TO x, y TO z, x TO y",
       "ALTER TABLE z DROP v; ALTER TABLE z RENAME COLUMN w TO v; ALTER TABLE z ADD w INT",
-    ])("no row is lost to %s", (change) =>
-      migrateChunks(async () => {
+    ])("no row is lost to %s", async (change) => {
+      await migrateChunks(async () => {
         // As if the tables were older than the copy.
         await source.sql(`USE d; SET timestamp = UNIX_TIMESTAMP() + 10; ${change}`);
         if (way === "is interrupted") throw new Error("interrupted");
-      }),
-    );
+      });
+    });
+
+    test.each(["ALTER TABLE z DROP v", "DROP TABLE z"])("a filter that cannot hold back %s is a warning", async (change) => {
+      const filters = [
+        { schemaPattern: "d", tablePattern: "", events: ["incompatible ddl changes"], sqlPatterns: [], action: "Error" as const },
+      ];
+      const interrupt = async () => {
+        await source.sql(`USE d; ${change}`);
+        if (way === "is interrupted") throw new Error("interrupted");
+      };
+      expect(await migrateChunks(interrupt, { filters })).toEqual([36178]);
+    });
   });
 
   // Without PROCESS, MySQL's watermark needs a global lock, which waits for the RENAME.

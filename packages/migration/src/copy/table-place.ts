@@ -180,13 +180,16 @@ export function isFilled({ target }: Pick<CopyRun, "target">, { route }: Pick<Co
 export async function copyAgain(run: CopyRun, table: CopyTable, signal: AbortSignal): Promise<void> {
   table.restarts++;
   if (table.row.state === "gone") return await forgetTable(run, table, true);
-  // Its old rows go without a statement that a filter could judge.
-  if (createEventFilter(run.config.filters, run.config).hasRulesFor(table.schema, table.table)) {
-    const name = quoteTable(table.schema, table.table);
-    await storeWarning(run, `${name} copied anew`, dmErrors.copiedPastFilters([name]), signal);
-  }
+  await warnOfFilters(run, table, signal);
   await clearTable(run, table, signal);
   move(table, { kind: "park" });
+}
+
+/** Before a table is cleared because the source has changed it. Its old rows go without a statement that a filter could judge. */
+export async function warnOfFilters(run: CopyRun, { schema, table }: CopyTable, signal: AbortSignal): Promise<void> {
+  if (run.config.mode === "full" || !createEventFilter(run.config.filters, run.config).hasRulesFor(schema, table)) return;
+  const name = quoteTable(schema, table);
+  await storeWarning(run, `${name} copied anew`, dmErrors.copiedPastFilters([name]), signal);
 }
 
 /** Starts a table again that has no rows in the target. If it `hasMoved`, the target's table is not the one that the copy made. */
@@ -213,6 +216,7 @@ export async function forgetEmptiedTables(run: CopyRun, signal: AbortSignal): Pr
 
 /** The source has no such table at `low`. */
 export async function markGone(run: CopyRun, table: CopyTable, low: Position, signal: AbortSignal): Promise<void> {
+  if (table.row.state === "copying") await warnOfFilters(run, table, signal);
   if (table.rows > 0 || table.row.isTargetOurs) await clearTable(run, table, signal);
   if (sharing(run, table).some(({ rows }) => rows > 0)) await finishSharedFullText(run, table, signal);
   await saveRow(run, table, { state: "gone", low, high: low, definition: null });

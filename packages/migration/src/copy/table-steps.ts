@@ -10,7 +10,7 @@ import { refuseLostDigits } from "./narrow-columns.ts";
 import { endOfLog, lowWatermark, readDefinition, type SourceDefinition, SourceFailure, sourceTable } from "./source.ts";
 import { retried, type SourceLink, type SourceReader, sourceWork } from "./source-link.ts";
 import { hasLeftPlace, prepareTargetTable } from "./structures.ts";
-import { clearTable, finishTable, leaveToUser, makePlace, markGone } from "./table-place.ts";
+import { clearTable, finishTable, leaveToUser, makePlace, markGone, warnOfFilters } from "./table-place.ts";
 import { planReading } from "./table-reading.ts";
 import { copyWhole } from "./whole-table.ts";
 
@@ -70,6 +70,7 @@ async function continueOrClear(
       move(table, { kind: "readInChunks", left: remainingStretches(done) });
       return true;
     }
+    if (!isSame) await warnOfFilters(run, table, signal);
     await clearTable(run, table, signal);
   }
   if (table.row.state === "waiting" && table.row.isTargetOurs) await clearTable(run, table, signal); // made by a worker that died right then
@@ -185,6 +186,7 @@ export async function endTable(run: CopyRun, table: CopyTable, link: SourceLink,
       `the structure of ${table.schema}.${table.table} changed, or its snapshot was lost, ${restartsMax} times while it was copied`,
     ]);
   }
+  if (!isAltered && !needsSnapshot) await warnOfFilters(run, table, signal);
   if (!needsSnapshot) await clearTable(run, table, signal);
   move(table, { kind: snapshot === null ? "again" : "park" });
 }

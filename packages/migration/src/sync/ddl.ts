@@ -35,6 +35,7 @@ import { dropLaterKeys, restoreLaterKeys } from "./later-keys.ts";
 import { LoggedDdl } from "./logged-ddl.ts";
 import { noteAlteredTables } from "./note-altered.ts";
 import { OtherSpellings } from "./other-spellings.ts";
+import { warnOfOvertakenFilters } from "./overtaken-filters.ts";
 import { hasOtherNames, ReadBack } from "./read-back.ts";
 import { RebuiltDdl } from "./rebuilt-ddl.ts";
 import { refuseOwnValues, refuseRewrite } from "./refused-alters.ts";
@@ -115,6 +116,7 @@ export class DdlHandler {
     if (outline !== null && treatmentOf(outline).kind === "follow") {
       definitions.mark(concernedNames(outline, event.schema));
       warnOfFilteredRows(this.#options, outline, event);
+      warnOfOvertakenFilters(this.#options, () => logged.tryStatements(), event);
     }
     if (outline?.what.endsWith("database") === true)
       definitions.markSchemas(outline.what === "drop database" || outline.orReplace ? (outline.names[0]?.schema ?? null) : null);
@@ -144,7 +146,7 @@ export class DdlHandler {
   async #restoreKeys(outline: StatementOutline, { schema: current, end }: QueryEvent, signal: AbortSignal): Promise<void> {
     const { tables, router } = this.#options;
     const parents = concernedNames(outline, current)
-      .filter(({ schema, name }) => tables.isCopied(schema, "", end) && tables.wasCopiedBefore(schema, name, end))
+      .filter(({ schema, name }) => tables.isDuringCopy(end) && tables.wasCopiedBefore(schema, name, end))
       .map(({ schema, name }) => router.route(schema, name))
       .map(({ schema, table }) => ({ schema, name: table }));
     if (parents.length > 0) await restoreLaterKeys(this.#options, parents, end, signal);

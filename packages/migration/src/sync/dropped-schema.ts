@@ -19,7 +19,7 @@ export async function dropSchemaPartly(
   signal: AbortSignal,
 ): Promise<DdlOutcome | null> {
   const { router, tables, target, eventFilter } = options;
-  const isDuringCopy = tables.isCopied(schema, "", event.end);
+  const isDuringCopy = tables.isDuringCopy(event.end);
   if (!isDuringCopy || router.routeSchema(schema) === target.metaSchema) await refuseSharedSchema(options, schema, event, signal);
   const { rows } = await target.query(
     `SELECT TABLE_NAME FROM information_schema.TABLES WHERE TABLE_SCHEMA = ${textLiteral(router.routeSchema(schema))}`,

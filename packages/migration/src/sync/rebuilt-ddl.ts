@@ -45,6 +45,7 @@ import { warnOfKeptRows, warnOfReusedNames } from "./filtered-rows.ts";
 import { warnOfMisreadDefaults } from "./lasting-doubts.ts";
 import { isLetPass } from "./logged-ddl.ts";
 import { onlineStatement } from "./online-store.ts";
+import { warnOfOvertakenFilters } from "./overtaken-filters.ts";
 import { printRebuilt, setsCharset } from "./print-rebuilt.ts";
 import { refuseDifferentValues, refuseKeyPartitions, refuseRoutedUnion, refuseShiftedTimes } from "./refused-alters.ts";
 import { refuseLossByRename } from "./refused-drops.ts";
@@ -193,6 +194,7 @@ export class RebuiltDdl {
             );
             // SQL patterns of filters are meant for the ALTER, not for the RENAME that stands for it.
             const alter = { ...copying, sql: ddl };
+            warnOfOvertakenFilters(this.#options, () => [real], alter);
             for (const single of await this.#split(await keepingCounter(this.#options, real, signal), alter, signal))
               outcomes.push(await this.#real(single, alter, signal));
           }

@@ -197,6 +197,12 @@ export class Tables {
     return { names, isComplete: copy?.tables !== undefined };
   }
 
+  /** Whether the change ending there came before the copy's end. */
+  isDuringCopy(end: Position): boolean {
+    const { copy, order } = this.#options;
+    return copy !== null && order.isCovered({ start: end, end, gtid: null }, copy.end);
+  }
+
   /** Whether the copy may have read some of the table's rows after the change ending there. */
   mayBeCopied(schema: string, table: string, end: Position): boolean {
     const { copy, order } = this.#options;
