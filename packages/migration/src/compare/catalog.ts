@@ -1,9 +1,10 @@
 /** Pairs the sources' current tables with the target's, and plans each comparison. */
-import { ignoresForeignKeys, MysqlServerError, parseCreateTable, quoteTable } from "@skein/mysql";
+import { ignoresForeignKeys, parseCreateTable, quoteTable } from "@skein/mysql";
 import { isSystemSchema } from "../filter/core/table-filter.ts";
 import { hasJsonTable } from "../sync/server-defaults.ts";
 import { bytesOf, textOf } from "../target/core/meta-tables.ts";
 import { shownTable, tableText } from "../target/core/shown-table.ts";
+import { isStructureChange } from "../target/target-errors.ts";
 import { type ComparedTable, nameOf, planComparison, type TableFacts } from "./core/compared-table.ts";
 import type { Scope } from "./core/scope.ts";
 import type { Server, Servers } from "./servers.ts";
@@ -120,9 +121,4 @@ export async function readTable(servers: Servers, { server, schema, name }: Tabl
     if (isStructureChange(error)) return null;
     throw error;
   }
-}
-
-/** No such schema, column or table, or a definition that changed under the statement. */
-export function isStructureChange(error: unknown): boolean {
-  return error instanceof MysqlServerError && [1049, 1054, 1146, 1412].includes(error.errno);
 }

@@ -7,7 +7,8 @@
 
 import { ownTurnOf, TaskGroup, type World } from "@skein/base";
 import { dmErrors } from "../errors.ts";
-import { type CatalogOptions, isStructureChange, type Pairing, readCatalog } from "./catalog.ts";
+import { isStructureChange } from "../target/target-errors.ts";
+import { type CatalogOptions, type Pairing, readCatalog } from "./catalog.ts";
 import { ChangeLog, isAtOrAfter, type LogMark, logEnd } from "./change-log.ts";
 import { ChangeReader, Changes } from "./core/changes.ts";
 import type { ComparedTable } from "./core/compared-table.ts";

@@ -5,7 +5,8 @@
  */
 import type { World } from "@skein/base";
 import { MysqlServerError } from "@skein/mysql";
-import { isStructureChange, type Pairing } from "./catalog.ts";
+import { isStructureChange } from "../target/target-errors.ts";
+import type { Pairing } from "./catalog.ts";
 import { ChangeLog, isAtOrAfter, type LogMark } from "./change-log.ts";
 import { ChangeReader, Changes } from "./core/changes.ts";
 import type { ComparedTable, Side } from "./core/compared-table.ts";

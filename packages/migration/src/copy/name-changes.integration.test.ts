@@ -63,7 +63,7 @@ describe.each([
   /** Calls `change` once `y` and the first chunk of `z` are copied, and `begin` at each table's turn. Resumes if it throws. Returns the codes of the warnings. */
   async function migrateChunks(
     change: () => Promise<unknown>,
-    { begin = async () => {}, user = "", filters = [] as SubtaskConfig["filters"] } = {},
+    { begin = async () => {}, user = "", after = "DO 0", filters = [] as SubtaskConfig["filters"] } = {},
   ): Promise<readonly number[]> {
     await prepare(source, target, { copied: "DO 0", logged: twoTables });
     const usual = testSubtask(source, target, { mode: "all", name: "chunked", filters });
@@ -81,6 +81,7 @@ describe.each([
       expect(error).toHaveProperty("message", expect.stringContaining("interrupted"));
       await copyWith(config);
     });
+    await source.sql(after);
     await using connection = await openSource(world, config.to, never);
     await catchUp(usual, world, await loadCopyState(connection, config, source.family, never));
     expect(await expectEqual(source, target, "d")).toBeGreaterThanOrEqual(filters.length === 0 ? 3000 : 1);
@@ -110,6 +111,10 @@ describe.each([
       };
       expect(await migrateChunks(interrupt, { filters })).toEqual([36178]);
     });
+  });
+
+  test("the copy goes on if the database is dropped between two chunks", async () => {
+    await migrateChunks(() => source.sql("DROP DATABASE d"), { after: `CREATE DATABASE d; USE d; ${twoTables}` });
   });
 
   // Without PROCESS, MySQL's watermark needs a global lock, which waits for the RENAME.

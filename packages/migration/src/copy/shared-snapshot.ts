@@ -2,10 +2,12 @@
  * A source snapshot shared by several workers, each with its own connection. It cannot be reopened: losing a connection restarts all
  * unfinished tables.
  */
+
 import type { Connection, Position } from "@skein/mysql";
 import { dmErrors } from "../errors.ts";
+import { isStructureChange } from "../target/target-errors.ts";
 import type { Snapshot } from "./snapshot.ts";
-import { isStructureChange, SourceFailure } from "./source.ts";
+import { SourceFailure } from "./source.ts";
 import type { SourceReader } from "./source-link.ts";
 
 export class SharedSnapshot {

@@ -1,9 +1,11 @@
 /** A worker's connection to the source, opened again when it was lost, and the source's errors in the product's form. */
+
 import { Backoff, type World } from "@skein/base";
 import { type Connection, MysqlServerError } from "@skein/mysql";
 import type { DbConfig } from "../config/subtask-config.ts";
 import { dmErrors } from "../errors.ts";
-import { isStructureChange, openSource, SourceFailure } from "./source.ts";
+import { isStructureChange } from "../target/target-errors.ts";
+import { openSource, SourceFailure } from "./source.ts";
 
 /** Attempts for a read that loses its connection. */
 const triesMax = 20;

@@ -313,13 +313,13 @@ export async function readSchema(connection: Connection, schema: string, signal:
   );
   const [row] = rows;
   if (row === undefined) return null;
-  const shown = await connection.query(`SHOW CREATE DATABASE ${quoteIdentifier(bytesOf(schema))}`, signal);
-  return { charset: row[0] ?? "utf8mb4", collation: row[1] ?? "utf8mb4_general_ci", create: textOf(shown.rows[0]?.[1] ?? "") };
-}
-
-/** The table was changed under the reader: start it again. */
-export function isStructureChange(error: unknown): boolean {
-  return error instanceof MysqlServerError && [1054, 1146, 1176, 1412, 1072].includes(error.errno);
+  try {
+    const shown = await connection.query(`SHOW CREATE DATABASE ${quoteIdentifier(bytesOf(schema))}`, signal);
+    return { charset: row[0] ?? "utf8mb4", collation: row[1] ?? "utf8mb4_general_ci", create: textOf(shown.rows[0]?.[1] ?? "") };
+  } catch (error) {
+    if (isMissingTable(error)) return null;
+    throw error;
+  }
 }
 
 /** Distinguishes a failed source read from the errors of the target transaction around it. */

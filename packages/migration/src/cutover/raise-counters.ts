@@ -1,12 +1,13 @@
 /** Makes sure that the new side never issues an id that the old side has issued, even if no row kept it. */
 import { MysqlServerError, quoteTable } from "@skein/mysql";
-import { isStructureChange, type Pairing, type TablePlace } from "../compare/catalog.ts";
+import type { Pairing, TablePlace } from "../compare/catalog.ts";
 import { showTable } from "../compare/definitions.ts";
 import type { Servers } from "../compare/servers.ts";
 import { counterAlter } from "../copy/core/own-alter-text.ts";
 import { nextNumberOf } from "../copy/source.ts";
 import { useExplicitTimestamps } from "../target/control.ts";
 import { bytesOf } from "../target/core/meta-tables.ts";
+import { isStructureChange } from "../target/target-errors.ts";
 import { lockWaitSeconds } from "./read-only.ts";
 import type { RunContext } from "./run-context.ts";
 

@@ -50,6 +50,11 @@ export function isMissingTable(error: unknown): boolean {
   return errno === unknownTable || errno === unknownSchema;
 }
 
+/** The table has changed under its reader: its schema, itself, a column or an index is gone, or it has another definition. */
+export function isStructureChange(error: unknown): boolean {
+  return error instanceof MysqlServerError && [unknownSchema, unknownTable, unknownColumn, 1072, 1176, 1412].includes(error.errno);
+}
+
 export const isMissingColumn = (error: unknown): boolean => refusalIn(error)?.errno === unknownColumn;
 
 export const isWithoutBinlog = (error: unknown): boolean => refusalIn(error)?.errno === noBinlog;

@@ -1,11 +1,11 @@
 /** Rows that validation found to differ, as stored in the target. */
 import { isRecord } from "@skein/base";
 import { type ByteString, type Pool, quoteTable } from "@skein/mysql";
-import { isStructureChange } from "../compare/catalog.ts";
 import { keyShape, kindOf, readableRow } from "../compare/core/rows.ts";
 import type { Confirmed, LiveComparison } from "../compare/live-comparison.ts";
 import type { SubtaskConfig } from "../config/subtask-config.ts";
 import { textOf } from "../target/core/meta-tables.ts";
+import { isStructureChange } from "../target/target-errors.ts";
 import { insertRows, ofSource, shortKey, validatorTable } from "./validator-tables.ts";
 
 /** The `status` column is an index into this list. As a filter, `InvalidErr` means all. */
