@@ -149,6 +149,17 @@ describe.each([
   });
 
   test.each([
+    ["DROP TABLE u", "CREATE TABLE u (id INT PRIMARY KEY)", [26140]],
+    ["RENAME TABLE u TO o", "CREATE TABLE u (id INT PRIMARY KEY)", [26140]],
+    ["DROP TABLE u", "DO 0", []],
+  ])("is named if %s comes before its turn and the target has run %s: %j", async (early, prepared, codes) => {
+    const { config, replicate } = await copyWith(pair(), "DO 0", {}, prepared, "CREATE TABLE a (id INT PRIMARY KEY)", early);
+    await replicate();
+    await using connection = await openSource(world, config.to, never);
+    expect((await listWarnings(connection, config, never)).map(({ warning }) => warning.code)).toEqual(codes);
+  });
+
+  test.each([
     ["RENAME TABLE u TO o", "DO 0", ["o"]],
     ["CREATE DATABASE IF NOT EXISTS gone; DROP TABLE IF EXISTS gone.u; RENAME TABLE u TO gone.u", "INSERT u VALUES (-1, 1)", []],
   ])("is not dropped if the user made it: %s", async (during, own, left) => {

@@ -45,7 +45,7 @@ import { countMoves, isUnlogged, lowWatermark, type SourceTable } from "./source
 import { type Admission, SourceLink, type SourceReader, sourceWork } from "./source-link.ts";
 import { linkForeignKeys } from "./structures.ts";
 import { showCopied, tableDifferences } from "./table-differences.ts";
-import { copyAgain, forgetEmptiedTables } from "./table-place.ts";
+import { copyAgain, forgetEmptiedTables, warnOfGoneTables } from "./table-place.ts";
 import { beginInSnapshot, beginTable, endTable } from "./table-steps.ts";
 import { refuseUnlogged } from "./unlogged-writes.ts";
 
@@ -273,6 +273,7 @@ class CopyUnit implements Unit {
           if (config.mode !== "full") await followRenamedParents(run, table, await control.get(), signal);
           await linkForeignKeys(target, definition, table.route, signal);
         }
+        await warnOfGoneTables(run, signal);
         const found = storage === null ? [] : await fullTaskWarnings(run, storage, present, await control.get(), signal);
         this.#warnings = [...found, ...(await listWarnings(target, config, signal)).map(({ warning }) => warning)];
         return await saveWhole(run, this.#begin ?? end, end, this.#landmark);

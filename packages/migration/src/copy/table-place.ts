@@ -214,6 +214,15 @@ export async function forgetEmptiedTables(run: CopyRun, signal: AbortSignal): Pr
   }
 }
 
+/** When the copy ends. It has removed only its own tables, and replication passes over the statements that removed these in the source. */
+export async function warnOfGoneTables(run: CopyRun, signal: AbortSignal): Promise<void> {
+  for (const table of run.tables.filter(({ row }) => row.state === "gone")) {
+    if ((await readTargetTable(run.target, table.route, signal)) === null || (await isMerged(run, table, signal))) continue;
+    const name = quoteTable(table.route.schema, table.route.table);
+    await storeWarning(run, `${name} stray`, dmErrors.strayTables([name]), signal);
+  }
+}
+
 /** The source has no such table at `low`. */
 export async function markGone(run: CopyRun, table: CopyTable, low: Position, signal: AbortSignal): Promise<void> {
   if (table.row.state === "copying") await warnOfFilters(run, table, signal);

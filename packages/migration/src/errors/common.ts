@@ -181,7 +181,7 @@ export const commonErrors = {
   strayTables: check(
     26140,
     (tables: string) => `only the target has ${tables}, which the copy will not remove`,
-    "If they are left from an earlier run, please drop them. If they belong there, nothing needs to change.",
+    "If they are left from an earlier run, or the source has dropped or renamed them, please drop them. If they belong there, nothing needs to change.",
   ),
   zoneNotInTarget: check(
     26141,
