@@ -131,6 +131,10 @@ describe.each([
     ],
     ["Error", "incompatible ddl changes", "ALTER TABLE w ADD x INT; DROP TABLE IF EXISTS never", []],
     ["Ignore", "all ddl", "CREATE TABLE IF NOT EXISTS w (id INT)", []],
+    ["Ignore", "delete", "CREATE TABLE n LIKE w; INSERT n VALUES (1, 1); DELETE FROM n", [36178]],
+    ["Ignore", "all", "CREATE TABLE n SELECT * FROM w", [36178]],
+    ["Ignore", "drop table", "CREATE TABLE n LIKE w; DROP TABLE n", [36178]],
+    ["Ignore", "drop table", "CREATE TABLE n LIKE w", []],
   ] as const)("before its turn, a filter that says %s to %s meets %s: warnings %j", async (action, event, statement, codes) => {
     const [source, target] = pair();
     const others = "CREATE TABLE w (id INT PRIMARY KEY, v INT); INSERT w VALUES (1, 2); CREATE DATABASE d2; CREATE TABLE d2.w LIKE w";

@@ -470,7 +470,8 @@ export const unitErrors = {
   ),
   copiedPastFilters: syncUnit(
     36178,
-    (table: string) => `${table} was changed, replaced or dropped before its copy had ended, and the copy does not follow its filters`,
+    (table: string) =>
+      `${table} was created, changed, replaced or dropped before its copy had ended, and the copy does not follow its filters`,
     "Please check that the target has the tables, columns and rows that you intend, after a rename under both names, then use `validation clear-warnings`.",
     { level: "medium" },
   ),

@@ -11,27 +11,35 @@ export function warnOfOvertakenFilters(
   statements: () => readonly DdlStatement[] | null,
   event: QueryEvent,
 ): void {
-  const { eventFilter, tables, definitions } = options;
-  if (eventFilter.isEmpty || !tables.isDuringCopy(event.end)) return;
+  const { eventFilter, expressionFilter, tables, definitions } = options;
+  if ((eventFilter.isEmpty && expressionFilter.isEmpty) || !tables.isDuringCopy(event.end)) return;
   for (const part of (statements() ?? []).flatMap(splitStatement)) {
     for (const { schema, name } of filteredTables(options, part, event)) {
       if (!tables.isWanted(schema, name) || !tables.mayBeCopied(schema, name, event.end)) continue;
-      // Nobody expects anything of a table that the task does not fill.
-      if (eventFilter.ignoresAllRows(schema, name) || options.online?.isToolTable(schema, name) === true) continue;
+      if (options.online?.isToolTable(schema, name) === true) continue;
       const table = quoteTable(schema, name);
       definitions.warn(`${table} copied anew`, () => dmErrors.copiedPastFilters([table]));
     }
   }
 }
 
-/** Of the tables that the task has met, those for which a filter does not pass this part of a statement. */
+/** Those for which a filter does not pass this part of a statement, or that it creates and whose rows a filter would have judged. */
 function filteredTables(options: DdlHandlerOptions, part: DdlStatement, event: QueryEvent): readonly PlaceName[] {
+  const { eventFilter, tables, isFiltered } = options;
   const passes = (statement: DdlStatement) => isLetPass(options, statement, event);
-  const seenIn = (schema: string) => options.tables.seenIn(schema).names.map((name) => ({ schema, name }));
+  const seenIn = (schema: string) => tables.seenIn(schema).names.map((name) => ({ schema, name }));
+  // Nobody expects particular rows in a table that the task does not fill.
+  const isFilled = ({ schema, name }: PlaceName) => !eventFilter.ignoresAllRows(schema, name);
   if (part.kind === "dropDatabase")
-    return seenIn(part.name).filter((table) => !passes(part) || !passes({ kind: "dropTables", tables: [table] }));
-  const [table] = statementTables(part);
-  // MySQL logs CREATE TABLE IF NOT EXISTS even if the table exists.
-  if (table === undefined || "ifNotExists" in part || passes(part)) return [];
-  return seenIn(table.schema ?? event.schema).filter(({ name }) => name === table.name);
+    return seenIn(part.name).filter((table) => isFilled(table) && !(passes(part) && passes({ kind: "dropTables", tables: [table] })));
+  const [named] = statementTables(part);
+  if (named === undefined) return [];
+  const table = { schema: named.schema ?? event.schema, name: named.name };
+  const isSeen = () => seenIn(table.schema).some(({ name }) => name === table.name);
+  if (part.kind === "createTable" || part.kind === "createTableLike") {
+    // MySQL logs CREATE TABLE IF NOT EXISTS even if the table exists.
+    const isHeldBack = isFiltered(table.schema, table.name) || (part.ifNotExists !== true && !passes(part));
+    return isHeldBack && isSeen() ? [table] : [];
+  }
+  return isFilled(table) && !passes(part) && (!("ifExists" in part) || isSeen()) ? [table] : [];
 }
