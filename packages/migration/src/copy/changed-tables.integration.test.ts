@@ -132,6 +132,8 @@ describe.each([
     ["Error", "incompatible ddl changes", "ALTER TABLE w ADD x INT; DROP TABLE IF EXISTS never", []],
     ["Ignore", "all ddl", "CREATE TABLE IF NOT EXISTS w (id INT)", []],
     ["Ignore", "delete", "CREATE TABLE n LIKE w; INSERT n VALUES (1, 1); DELETE FROM n", [36178]],
+    ["Ignore", "delete", "CREATE TABLE n LIKE w; INSERT n VALUES (1, 1); DELETE FROM n; RENAME TABLE n TO m", [36178]],
+    ["Ignore", "delete", "CREATE TABLE n LIKE w; ALTER TABLE n RENAME m; RENAME TABLE m TO o", [36178]],
     ["Ignore", "all", "CREATE TABLE n SELECT * FROM w", [36178]],
     ["Ignore", "drop table", "CREATE TABLE n LIKE w; DROP TABLE n", [36178]],
     ["Ignore", "drop table", "CREATE TABLE n LIKE w", []],

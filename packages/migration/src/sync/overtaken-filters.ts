@@ -1,7 +1,7 @@
 /** The copy takes tables as it finds them, so no filter holds back what happens to one before its copy ends. */
 import { type DdlStatement, type QueryEvent, quoteTable, splitStatement, statementTables } from "@skein/mysql";
 import { dmErrors } from "../errors.ts";
-import { type PlaceName } from "./core/written-statement.ts";
+import type { PlaceName } from "./core/written-statement.ts";
 import type { DdlHandlerOptions } from "./ddl-options.ts";
 import { isLetPass } from "./logged-ddl.ts";
 
@@ -23,7 +23,7 @@ export function warnOfOvertakenFilters(
   }
 }
 
-/** Those for which a filter does not pass this part of a statement, or that it creates and whose rows a filter would have judged. */
+/** Those for which a filter does not pass this part of a statement, and those with filtered rows that it creates or fills. */
 function filteredTables(options: DdlHandlerOptions, part: DdlStatement, event: QueryEvent): readonly PlaceName[] {
   const { eventFilter, tables, isFiltered } = options;
   const passes = (statement: DdlStatement) => isLetPass(options, statement, event);
@@ -32,14 +32,16 @@ function filteredTables(options: DdlHandlerOptions, part: DdlStatement, event: Q
   const isFilled = ({ schema, name }: PlaceName) => !eventFilter.ignoresAllRows(schema, name);
   if (part.kind === "dropDatabase")
     return seenIn(part.name).filter((table) => isFilled(table) && !(passes(part) && passes({ kind: "dropTables", tables: [table] })));
-  const [named] = statementTables(part);
-  if (named === undefined) return [];
-  const table = { schema: named.schema ?? event.schema, name: named.name };
-  const isSeen = () => seenIn(table.schema).some(({ name }) => name === table.name);
+  const [table, ...others] = statementTables(part).map(({ schema = event.schema, name }) => ({ schema, name }));
+  if (table === undefined) return [];
+  const isSeen = (place: PlaceName) => seenIn(place.schema).some(({ name }) => name === place.name);
+  const hasRowFilter = ({ schema, name }: PlaceName) => isFiltered(schema, name);
   if (part.kind === "createTable" || part.kind === "createTableLike") {
     // MySQL logs CREATE TABLE IF NOT EXISTS even if the table exists.
-    const isHeldBack = isFiltered(table.schema, table.name) || (part.ifNotExists !== true && !passes(part));
-    return isHeldBack && isSeen() ? [table] : [];
+    const isHeldBack = hasRowFilter(table) || (part.ifNotExists !== true && !passes(part));
+    return isHeldBack && isSeen(table) ? [table] : [];
   }
-  return isFilled(table) && !passes(part) && (!("ifExists" in part) || isSeen()) ? [table] : [];
+  // A rename or an exchange brings rows to another name.
+  const receivers = others.filter((other) => (hasRowFilter(table) || hasRowFilter(other)) && isSeen(other));
+  return isFilled(table) && !passes(part) && (!("ifExists" in part) || isSeen(table)) ? [table, ...receivers] : receivers;
 }
