@@ -129,13 +129,14 @@ describe.each([
       "CREATE /* gh-ost */ TABLE _w_gho LIKE w; ALTER TABLE _w_gho DROP v; RENAME TABLE w TO _w_del, _w_gho TO w; DROP TABLE _w_del",
       [36178],
     ],
-    ["Error", "incompatible ddl changes", "ALTER TABLE w ADD x INT; DROP TABLE IF EXISTS never", []],
+    ["Error", "incompatible ddl changes", "ALTER TABLE w ADD x INT", []],
     ["Ignore", "all ddl", "CREATE TABLE IF NOT EXISTS w (id INT)", []],
     ["Ignore", "delete", "CREATE TABLE n LIKE w; INSERT n VALUES (1, 1); DELETE FROM n", [36178]],
     ["Ignore", "delete", "CREATE TABLE n LIKE w; INSERT n VALUES (1, 1); DELETE FROM n; RENAME TABLE n TO m", [36178]],
     ["Ignore", "delete", "CREATE TABLE n LIKE w; ALTER TABLE n RENAME m; RENAME TABLE m TO o", [36178]],
     ["Ignore", "all", "CREATE TABLE n SELECT * FROM w", [36178]],
     ["Ignore", "drop table", "CREATE TABLE n LIKE w; DROP TABLE n", [36178]],
+    ["Ignore", "drop table", "RENAME TABLE w TO w_old; DROP TABLE IF EXISTS w_old", [36178]],
     ["Ignore", "drop table", "CREATE TABLE n LIKE w", []],
   ] as const)("before its turn, a filter that says %s to %s meets %s: warnings %j", async (action, event, statement, codes) => {
     const [source, target] = pair();

@@ -43,5 +43,5 @@ function filteredTables(options: DdlHandlerOptions, part: DdlStatement, event: Q
   }
   // A rename or an exchange brings rows to another name.
   const receivers = others.filter((other) => (hasRowFilter(table) || hasRowFilter(other)) && isSeen(other));
-  return isFilled(table) && !passes(part) && (!("ifExists" in part) || isSeen(table)) ? [table, ...receivers] : receivers;
+  return isFilled(table) && !passes(part) ? [table, ...receivers] : receivers;
 }
