@@ -2,7 +2,6 @@
  * A source snapshot shared by several workers, each with its own connection. It cannot be reopened: losing a connection restarts all
  * unfinished tables.
  */
-
 import type { Connection, Position } from "@skein/mysql";
 import { dmErrors } from "../errors.ts";
 import { isStructureChange } from "../target/target-errors.ts";

@@ -1,5 +1,4 @@
 /** A worker's connection to the source, opened again when it was lost, and the source's errors in the product's form. */
-
 import { Backoff, type World } from "@skein/base";
 import { type Connection, MysqlServerError } from "@skein/mysql";
 import type { DbConfig } from "../config/subtask-config.ts";

@@ -6,7 +6,7 @@ import { createEventFilter } from "../filter/core/event-filter.ts";
 import type { TableFilter } from "../filter/core/table-filter.ts";
 import { hasRows } from "../live/servers.ts";
 import { asksForOtherTable } from "../next-step.ts";
-import { storeWarning } from "../target/row-warning-store.ts";
+import { pastFiltersKey, storeWarning } from "../target/row-warning-store.ts";
 import { refusalIn } from "../target/target-errors.ts";
 import { type CopyRun, type CopyTable, isMerged, move, referenceKey, saveRow, sharing } from "./copy-run.ts";
 import { lacksTransactions } from "./core/row-rules.ts";
@@ -189,7 +189,7 @@ export async function copyAgain(run: CopyRun, table: CopyTable, signal: AbortSig
 export async function warnOfFilters(run: CopyRun, { schema, table }: CopyTable, signal: AbortSignal): Promise<void> {
   if (run.config.mode === "full" || !createEventFilter(run.config.filters, run.config).hasRulesFor(schema, table)) return;
   const name = quoteTable(schema, table);
-  await storeWarning(run, `${name} copied anew`, dmErrors.copiedPastFilters([name]), signal);
+  await storeWarning(run, pastFiltersKey(name), dmErrors.copiedPastFilters([name]), signal);
 }
 
 /** Starts a table again that has no rows in the target. If it `hasMoved`, the target's table is not the one that the copy made. */

@@ -18,6 +18,7 @@ import { retiredBy } from "../shard/core/change.ts";
 import { isUnique } from "../shard/core/structure.ts";
 import { valueLoss } from "../shard/core/value-loss.ts";
 import { bytesOf } from "../target/core/meta-tables.ts";
+import { pastFiltersKey } from "../target/row-warning-store.ts";
 import { nullWhenClosed } from "../target/target-errors.ts";
 import { sessionFacts } from "./core/ddl-session.ts";
 import { excerpt } from "./core/excerpt.ts";
@@ -57,7 +58,7 @@ export function warnOfFilteredRows(
     const names = [quoteTable(to.schema, to.name), quoteTable(from.schema, from.name)] as const;
     if (tables.isCopied(to.schema, to.name, event.end)) {
       if (!tables.isCopied(from.schema, from.name, event.end) && (hasRules(from) || eventFilter.hasRulesFor(from.schema, from.name)))
-        definitions.warn(`${names[1]} copied anew`, () => dmErrors.copiedPastFilters([names[1]]));
+        definitions.warn(pastFiltersKey(names[1]), () => dmErrors.copiedPastFilters([names[1]]));
       continue;
     }
     const reason = `it was replaced by ${names[1]}, whose rows did not pass through its filters`;

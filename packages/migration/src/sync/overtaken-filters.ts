@@ -1,6 +1,7 @@
 /** The copy takes tables as it finds them, so no filter holds back what happens to one before its copy ends. */
 import { type DdlStatement, type QueryEvent, quoteTable, splitStatement, statementTables } from "@skein/mysql";
 import { dmErrors } from "../errors.ts";
+import { pastFiltersKey } from "../target/row-warning-store.ts";
 import type { PlaceName } from "./core/written-statement.ts";
 import type { DdlHandlerOptions } from "./ddl-options.ts";
 import { isLetPass } from "./logged-ddl.ts";
@@ -18,7 +19,7 @@ export function warnOfOvertakenFilters(
       if (!tables.isWanted(schema, name) || !tables.mayBeCopied(schema, name, event.end)) continue;
       if (options.online?.isToolTable(schema, name) === true) continue;
       const table = quoteTable(schema, name);
-      definitions.warn(`${table} copied anew`, () => dmErrors.copiedPastFilters([table]));
+      definitions.warn(pastFiltersKey(table), () => dmErrors.copiedPastFilters([table]));
     }
   }
 }
