@@ -27,7 +27,7 @@ export interface AlteredTable {
 export function explicitAlter(alter: AlterTable, table: AlteredTable): AlterTable {
   const changes = withCollations(alter.changes, table.after).flatMap((change): Change[] => {
     if (change.kind === "addForeignKey" && ignoresForeignKeys(table.after)) return implicitIndex(change.foreignKey.columns, table);
-    if (change.kind === "addForeignKey") return withOneName(change, table);
+    if (change.kind === "addForeignKey") return withOneName(change, alter, table);
     if (!("column" in change)) return [withTargetName(change, table)];
     const { references, ...spec } = change.column;
     const explicit = { ...change, column: explicitColumn(spec, table) };
@@ -131,11 +131,14 @@ export function defaultCharsetOf({ charset, collation }: TableDefinition): Chang
 }
 
 /** The name after FOREIGN KEY is the index's in MySQL. MariaDB may give it to the key too, so each gets its name by a clause of its own. */
-function withOneName(change: Extract<Change, { kind: "addForeignKey" }>, table: AlteredTable): Change[] {
+function withOneName(change: Extract<Change, { kind: "addForeignKey" }>, { changes }: AlterTable, table: AlteredTable): Change[] {
   const { indexName, ...key } = change.foreignKey;
   if (indexName === undefined) return [change];
+  const isDropped = (name: string) =>
+    changes.some((other) => (other.kind === "dropForeignKey" || other.kind === "dropConstraint") && sameName(other.name, name));
+  const isNew = (name: string) => change.ifNotExists === true || named(table.before.foreignKeys, name) === undefined || isDropped(name);
   const isAdded = ({ name, columns }: TableDefinition["foreignKeys"][number]) =>
-    (name === key.name || name === indexName) && sameName(columns.join(), key.columns.join());
+    (name === key.name || name === indexName) && isNew(name) && sameName(columns.join(), key.columns.join());
   const name = table.after.foreignKeys.findLast(isAdded)?.name ?? key.name;
   const index = name === (key.name ?? indexName) ? [] : implicitIndex(key.columns, table);
   return [...index, { ...change, foreignKey: name === undefined ? key : { ...key, name } }];

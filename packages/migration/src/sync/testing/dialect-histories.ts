@@ -223,6 +223,11 @@ export const fromMysql: Record<string, History> = {
     copied: withParent,
     logged: `ALTER TABLE t ADD FOREIGN KEY fk (a) ${cascade}; ALTER TABLE t DROP FOREIGN KEY t_ibfk_1; DELETE FROM p`,
   },
+  "the index of a new foreign key is named like an older key": {
+    copied: withParent,
+    logged: `ALTER TABLE t ADD CONSTRAINT fk FOREIGN KEY (a) ${cascade}; ALTER TABLE t ADD FOREIGN KEY fk (a) ${cascade};
+      ALTER TABLE t DROP FOREIGN KEY fk; DELETE FROM p WHERE id = 1`,
+  },
   "text becomes JSON": { copied: oneRow, logged: "UPDATE t SET s = '[1,2]'; ALTER TABLE t MODIFY s JSON", stopsWith: 36061 },
   "a JSON default is written as MySQL prints it": { copied: oneRow, logged: `ALTER TABLE t ADD j JSON DEFAULT ('{"a": [0, -12, "b,c"]}')` },
   "a number in a JSON default is reformatted": { copied: oneRow, logged: "ALTER TABLE t ADD j JSON DEFAULT ('[1.50]')", stopsWith: 36061 },
