@@ -38,6 +38,7 @@ import { duplicateIn, isMissingTable, refusalIn } from "../target/target-errors.
 import { type CopyColumns, copyColumns } from "./core/columns.ts";
 import { createText, type ExactDefaults } from "./core/create-text.ts";
 import { addIndexes, lateIndexes, withoutIndexes } from "./core/late-indexes.ts";
+import { counterAlter } from "./core/own-alter-text.ts";
 import { takesOnlyInserts } from "./core/row-rules.ts";
 import { runOwnAlter } from "./own-alters.ts";
 import type { RowCondition } from "./row-condition.ts";
@@ -278,10 +279,8 @@ export async function raiseCounter(
   // The statement would also lower a counter that another source has raised meanwhile.
   await using _turn = await takeTurn(target, `${route.schema}.${route.table}`, signal);
   if (nextNumberOf((await readTargetTable(target, route, signal))?.create ?? "") >= nextNumber) return;
-  await runOwnAlter(target, found.definition, `ALTER TABLE ${targetName(route)} AUTO_INCREMENT = ${nextNumber}`, {
-    signal,
-    assignments: asInSource,
-  });
+  const alter = counterAlter({ schema: route.schema, name: route.table }, nextNumber);
+  await runOwnAlter(target, found.definition, bytesOf(alter), { signal, assignments: asInSource });
 }
 
 /**

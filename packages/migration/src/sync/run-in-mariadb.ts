@@ -1,5 +1,6 @@
 /** Runs a translated statement of MySQL, and makes up for what MariaDB does to a table unasked. */
 import { type DdlStatement, quoteTable } from "@skein/mysql";
+import { counterAlter } from "../copy/core/own-alter-text.ts";
 import { runOwnAlter } from "../copy/own-alters.ts";
 import { nextNumberOf } from "../copy/source.ts";
 import { asInSource } from "../copy/structures.ts";
@@ -30,6 +31,6 @@ export async function runInMariadb(
   const before = await counter();
   const isNew = await execute();
   if (before > 0n && (await counter()) < before)
-    await runOwnAlter(target, place, `ALTER TABLE ${table} AUTO_INCREMENT = ${before}`, { signal, assignments: asInSource });
+    await runOwnAlter(target, place, bytesOf(counterAlter(place, before)), { signal, assignments: asInSource });
   return isNew;
 }

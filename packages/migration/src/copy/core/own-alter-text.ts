@@ -10,7 +10,7 @@ export function keptDefaults(defaults: ExactDefaults | null): string {
     .join("");
 }
 
-export function counterAlter({ schema, name }: PlaceName, next: bigint, defaults: ExactDefaults | null): string {
+export function counterAlter({ schema, name }: PlaceName, next: bigint, defaults: ExactDefaults | null = null): string {
   return `ALTER TABLE ${quoteTable(schema, name)} AUTO_INCREMENT = ${next}${keptDefaults(defaults)}`;
 }
 
