@@ -129,6 +129,28 @@ describe("a filter judges", () => {
     await expect(catchUp({ ...config, blockAllowList, filters })).rejects.toMatchObject({ code: 36015 });
   });
 
+  test.each([
+    ["^DROP TABLE u$", "DROP TABLE u"],
+    ["^DROP TABLE d\\.u$", "DROP TABLES IF EXISTS t, d.u"],
+    ["^DROP TABLE IF EXISTS u$", "SET sql_mode = 'ANSI_QUOTES'; DROP TABLE IF EXISTS u"],
+    ["^DROP TABLE u$", "DROP DATABASE d"],
+    ["^DROP TABLE u$", "ALTER TABLE u DROP v, RENAME TO retired"],
+    ["^DROP SEQUENCE s$", "DROP SEQUENCE s"],
+    ["^CREATE TABLE d\\.n\\b", "CREATE TABLE d.n SELECT 1 a"],
+  ])("by the pattern %s what the server logs of %s", async (pattern, logged) => {
+    const config = await prepare(source, target, { copied, logged });
+    const blockAllowList = { ...config.blockAllowList, ignoreTables: [{ schema: "d", table: "retired" }] };
+    const filters = [{ ...filter("", "", "Error"), events: [], sqlPatterns: [pattern] }];
+    await expect(catchUp({ ...config, blockAllowList, filters })).rejects.toMatchObject({ code: 36015 });
+    expect((await target.sql("SHOW TABLES FROM d")).flatMap(Object.values).join()).toBe("s,t,u");
+  });
+
+  test("each table of a DROP by a pattern that names it", async () => {
+    const config = await prepare(source, target, { copied, logged: "DROP TABLE u, t" });
+    await catchUp({ ...config, filters: [{ ...filter("", ""), events: [], sqlPatterns: ["^DROP TABLE u"] }] });
+    expect((await target.sql("SHOW TABLES FROM d")).flatMap(Object.values).join()).toBe("s,u");
+  });
+
   test("no cascade, so the kept rows of a child are a warning", async () => {
     const config = await prepare(source, target, { copied: family, logged: "TRUNCATE c" });
     expect(await warningsOf({ ...config, filters: [filter("*", "truncate table")] })).toMatchObject([{ code: 26131 }]);

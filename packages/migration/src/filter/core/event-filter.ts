@@ -6,6 +6,7 @@
  */
 import type { EventFilterRule } from "../../config/subtask-config.ts";
 import { compilePattern, safeRegExp } from "./name-pattern.ts";
+import { spellingsFor } from "./spellings.ts";
 
 export type FilterDecision = "do" | "ignore" | "error";
 
@@ -141,7 +142,7 @@ export function createEventFilter(rules: readonly EventFilterRule[], options: { 
     isSchemaRule: rule.tablePattern === "",
     events: new Set(rule.events.flatMap((event) => expand(event))),
     hasEvents: rule.events.length > 0,
-    sqlPatterns: rule.sqlPatterns.map((pattern) => safeRegExp(pattern, "is")),
+    sqlPatterns: rule.sqlPatterns.map(compileSqlPattern),
     action: rule.action,
   }));
   const covers = (rule: (typeof compiled)[number], schema: string, table: string) =>
@@ -154,7 +155,7 @@ export function createEventFilter(rules: readonly EventFilterRule[], options: { 
     for (const rule of compiled) {
       if (!covers(rule, place.schema, place.table)) continue;
       const type = types.find((each) => rule.events.has(each));
-      const isSqlHit = sql !== undefined && matchesText(rule.sqlPatterns, sql);
+      const isSqlHit = sql !== undefined && rule.sqlPatterns.some((matches) => matches(sql, place.schema, place.table));
       if (rule.action === "Do") {
         hasDoRules ||= rule.hasEvents || rule.sqlPatterns.length > 0;
         // Where a rule has both, a statement must be named by both.
@@ -173,7 +174,10 @@ export function createEventFilter(rules: readonly EventFilterRule[], options: { 
     isEmpty: compiled.length === 0,
     hasRulesFor: (schema, table) => compiled.some((rule) => covers(rule, schema, table)),
     ignoresText: (schema, table, sql) =>
-      compiled.some((rule) => rule.action === "Ignore" && covers(rule, schema, table) && matchesText(rule.sqlPatterns, sql)),
+      compiled.some(
+        (rule) =>
+          rule.action === "Ignore" && covers(rule, schema, table) && rule.sqlPatterns.some((matches) => matches(sql, schema, table)),
+      ),
     ignoresAllRows: (schema, table) => rowEvents.every((type) => decideStatement({ schema, table }, [type]).decision === "ignore"),
     dependsOnTable: (schema, eventTypes) =>
       compiled.some((rule) => {
@@ -185,13 +189,9 @@ export function createEventFilter(rules: readonly EventFilterRule[], options: { 
   };
 }
 
-/** Clients and frameworks put comments and settings before a statement, which would defeat a pattern that begins with `^`. */
-function matchesText(patterns: readonly ReturnType<typeof safeRegExp>[], sql: string): boolean {
-  if (patterns.length === 0) return false;
-  const lead = /\s+|\/\*M?!\d*|\/\*.*?\*\/|(?:--(?=\s)|#)[^\n]*|SET\s+STATEMENT\b.*?\bFOR\b/isy;
-  let start = 0;
-  while (lead.test(sql)) start = lead.lastIndex;
-  return patterns.some((pattern) => pattern.test(sql) || (start > 0 && pattern.test(sql.slice(start))));
+function compileSqlPattern(pattern: string): (sql: string, schema: string, table: string) => boolean {
+  const regExp = safeRegExp(pattern, "is");
+  return (sql, schema, table) => [...spellingsFor(pattern, sql, schema, table)].some((text) => regExp.test(text));
 }
 
 function expand(event: string): readonly string[] {

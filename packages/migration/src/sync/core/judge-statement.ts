@@ -79,8 +79,8 @@ function judgeClause({ eventFilter, tracker }: Judges, statement: DdlStatement, 
   const [first = { schema: statementSchema(statement) ?? event.schema, name: "" }, ...others] = named;
   const exchanged = statement.kind === "alterTable" && statement.changes.every(({ kind }) => kind !== "renameTable") ? others : [];
   const eventTypes = ddlEventTypes(statement, before ?? tracker.table(first.schema, first.name), tracker);
-  // CREATE OR REPLACE and a rename out of the task drop a table without saying so.
-  const isImplied = statement.kind === "dropTables" && !/\bDROP\b/i.test(event.sql);
+  // CREATE OR REPLACE, DROP DATABASE and a rename out of the task drop a table without saying so.
+  const isImplied = statement.kind === "dropTables" && !/^DROP (?:TABLE|SEQUENCE) /i.test(event.sql);
   const sql = isImplied ? `DROP TABLE ${quoteTable(first.schema, first.name)}` : event.sql;
   return strictest(eventFilter, [first, ...exchanged], eventTypes, sql);
 }
