@@ -261,6 +261,22 @@ test("an update of a versioned parent with its own period columns cascades as an
   });
 });
 
+test.each(["PRIMARY KEY", "", "PRIMARY KEY REFERENCES p (id) ON UPDATE CASCADE"])(
+  "an update of a versioned row (id %s) with its own period columns brings in no filtered row",
+  async (key) => {
+    const config = await prepare(mariadb, other, {
+      copied: `CREATE TABLE p (id INT PRIMARY KEY); INSERT p VALUES (1), (2);
+        CREATE TABLE t (id INT ${key}, v BIT(8), s TIMESTAMP(6) AS ROW START, e TIMESTAMP(6) AS ROW END,
+        PERIOD FOR SYSTEM_TIME (s, e)) WITH SYSTEM VERSIONING`,
+      logged: "INSERT t (id, v) VALUES (1, 0), (2, 0); UPDATE t SET v = 49",
+    });
+    const unused = { updateOldValueExpr: "", updateNewValueExpr: "", deleteValueExpr: "" };
+    await catchUp({ ...config, expressionFilters: [{ name: "f", schema: "d", table: "t", insertValueExpr: "id = 2", ...unused }] });
+    const rows = "SELECT id, v + 0, UNIX_TIMESTAMP(s) FROM d.t";
+    expect(await other.sql(rows)).toEqual(await mariadb.sql(`${rows} WHERE id = 1`));
+  },
+);
+
 test("the zero of a YEAR(2) is not the year 2000", async () => {
   const logged = "SET sql_mode = ''; INSERT INTO t VALUES (2000), (1900)";
   await check(mariadb, other, { copied: "CREATE TABLE t (y YEAR(2), UNIQUE (y))", logged });

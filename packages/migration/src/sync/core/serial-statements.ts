@@ -19,12 +19,11 @@ export function serialStatements(changes: readonly SerialChange[], limits: State
     else if (before === null) writer.put(plan, after as Row, safe);
     else if (after === null) writer.remove(plan, before);
     else if (!hasAll(plan, after)) writer.patch(plan, before, after);
-    else if (plan.keepsRowStart && plan.cascades) {
+    else if (plan.keepsRowStart) {
       // Only an update cascades as the source's did, and only an insert can set the start of the row's period.
-      writer.update(plan, before, after);
-      writer.remove({ ...plan, cascades: false }, after);
-      writer.put(plan, after, safe);
-    } else if (plan.keepsRowStart || (safe && plan.key !== null && !plan.cascades)) {
+      if (plan.cascades) writer.update(plan, before, after);
+      writer.rewrite(plan, plan.cascades ? after : before, after, isSafe || isRepeat);
+    } else if (safe && plan.key !== null && !plan.cascades) {
       writer.remove(plan, before);
       writer.put(plan, after, safe);
     } else if (safe && plan.key !== null) {
@@ -107,6 +106,19 @@ class SerialWriter {
     this.#change(
       plan,
       (large) => `INSERT INTO ${plan.target} ${plan.columnList} VALUES ${valuesText(plan, after, large)}${assignments}`,
+      false,
+    );
+  }
+
+  /** A delete and an insert, without cascading. Like an update, it adds no row that the target lacks, unless `addsMissing`. */
+  rewrite(plan: TablePlan, before: Row, after: Row, addsMissing: boolean): void {
+    const exists = (large: LargeValues | null) => `EXISTS (SELECT 1 FROM ${plan.target} WHERE ${whereText(plan, before, large)})`;
+    this.#change(plan, (large) => `SET @skein_found = ${addsMissing ? "TRUE" : exists(large)}`, false);
+    this.#change(plan, (large) => removal(plan, before, large), false);
+    const values = (large: LargeValues | null) => valuesText(plan, after, large).slice(1, -1);
+    this.#change(
+      plan,
+      (large) => `INSERT INTO ${plan.target} ${plan.columnList} SELECT ${values(large)} FROM DUAL WHERE @skein_found`,
       false,
     );
   }
