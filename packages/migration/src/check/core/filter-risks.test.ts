@@ -108,6 +108,10 @@ test.each([
   ["Ignore", [], "^DELETE FROM", ["never matches the deletes"]],
   ["Ignore", ["delete"], "^DELETE FROM", []],
   ["Ignore", [], ".*", []],
+  ["Ignore", [], "^UPDATE d\\.c SET", ["never matches the updates"]],
+  ["Ignore", [], "^(DELETE|ALTER|DROP)", ["never matches the deletes"]],
+  ["Error", [], "\\breplace\\s+into", ["never matches the inserts"]],
+  ["Ignore", [], "^CREATE\\s+OR\\s+REPLACE|ON (DELETE) CASCADE|TABLE update_log", []],
 ] as const)("%s with the events %j and the pattern %s: %j", (action, events, pattern, gaps) => {
   const filters = [{ schemaPattern: "d", tablePattern: "", events, sqlPatterns: [pattern], action }];
   const table = parseCreateTable("CREATE TABLE c (id int AUTO_INCREMENT PRIMARY KEY)", { flavor: "mysql", schema: "d" });

@@ -15,7 +15,8 @@ export type FilterRisks = (source: TableDefinition, existing: TableDefinition | 
 type Filters = Pick<SubtaskConfig, "filters" | "expressionFilters" | "caseSensitive"> & { readonly where?: string };
 type Change = (typeof rowEvents)[number];
 
-const verbs = { insert: "INSERT INTO", update: "UPDATE", delete: "DELETE FROM" };
+/** Searched in the text of an `sql-pattern`. After ON and OR these words belong to DDL. */
+const verbs = { insert: /(?<!\bOR\W+)\b(?:INSERT|REPLACE)\b/i, update: /(?<!\bON\W+)\bUPDATE\b/i, delete: /(?<!\bON\W+)\bDELETE\b/i };
 
 /** Functions on whose results a source may disagree with a filter. */
 const disputed: readonly (readonly [RegExp, (filter: string) => string])[] = [
@@ -105,15 +106,20 @@ export function createFilterRisks(config: Filters, isMigrated: (schema: string, 
     config.filters.filter(({ action }) => action !== "Do"),
     config,
   );
+  const namingRules = (change: Change) =>
+    createEventFilter(
+      config.filters.filter(
+        ({ action, sqlPatterns }) => action !== "Do" && sqlPatterns.some((pattern) => verbs[change].test(pattern.replaceAll(/\\./g, " "))),
+      ),
+      config,
+    );
+  const patternsFor = { insert: namingRules("insert"), update: namingRules("update"), delete: namingRules("delete") };
   const ruleGaps = ({ schema, name }: PlaceName) => {
     const passing = (filter: EventFilter) => rowEvents.filter((eventType) => filter.decide({ schema, table: name, eventType }) === "do");
     if (passing(events).length === 0 && passing(explicit).length > 0)
       return ['its Do rules name no change of rows, so all are ignored; add "all dml"'];
     return passing(events)
-      .filter(
-        (change) =>
-          events.ignoresText(schema, name, `${verbs[change]} ${name} `) && !events.ignoresText(schema, name, `ALTER TABLE ${name} `),
-      )
+      .filter((change) => patternsFor[change].hasRulesFor(schema, name))
       .map((change) => `an sql-pattern never matches the ${change}s of a row binlog; name "${change}" in events`);
   };
   const functionGaps = (source: TableDefinition) =>
