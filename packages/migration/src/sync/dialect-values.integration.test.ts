@@ -134,6 +134,16 @@ test("vectors without a key are found in MySQL", async () => {
   await check(mariadb11, mysql9, { copied, logged });
 });
 
+test.each([
+  ["[1.3e19, 1.3e19]", undefined],
+  ["[1.31e19, -1.31e19]", 36159],
+])("the vector %s reaches MariaDB unchanged or stops with %s", async (vector, stopsWith) => {
+  const sql = `CREATE TABLE t (id INT PRIMARY KEY, v VECTOR(2)); INSERT t VALUES (1, STRING_TO_VECTOR('${vector}'))`;
+  const end = stopsWith === undefined ? {} : { stopsWith };
+  await check(mysql9, mariadb11, { copied: "", logged: sql, ...end });
+  await check(mysql9, mariadb11, { copied: sql, logged: "DO 0", ...end });
+});
+
 test("zero dates in old rows do not stop an ALTER that MySQL ran without reading them", async () => {
   const copied = "SET sql_mode = ''; CREATE TABLE t (id INT NOT NULL, at DATETIME, g INT AS (1)); INSERT t (id, at) VALUES (1, 0)";
   await check(mysql8, mariadb10, {

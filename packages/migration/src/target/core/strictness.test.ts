@@ -61,5 +61,5 @@ test.each([
 test("MariaDB holds only vectors with all the dimensions of their column", () => {
   const column = table("v VECTOR(3)").columns[0] as ColumnDefinition;
   const values = valuesNotHeld(column, column, "mariadb");
-  expect([8, 12].map((bytes) => values?.has("x".repeat(bytes)))).toEqual([true, false]);
+  expect([8, 12].map((bytes) => values?.has("?".repeat(bytes)))).toEqual([true, false]);
 });

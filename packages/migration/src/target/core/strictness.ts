@@ -45,9 +45,19 @@ const impossibleDates: ValueSet = {
   has: (value) => lateDay.test(value) && !(value.includes("-02-29") && isLeapYear(Number.parseInt(value, 10))),
 };
 
-/** For MySQL a column's dimensions are a maximum. MariaDB stores zeros for a vector that does not have exactly as many. */
-function otherDimensions({ length = 0 }: ColumnType): ValueSet {
-  return { trace: /^/, has: (value) => value !== "" && value.length !== length * Float32Array.BYTES_PER_ELEMENT };
+/**
+ * For MySQL a column's dimensions are a maximum. MariaDB stores zeros for a vector that does not have exactly as many, or whose squared
+ * length overflows a FLOAT.
+ */
+function invalidVectors({ length = 0 }: ColumnType): ValueSet {
+  const isValid = (value: string) => {
+    if (value.length !== length * Float32Array.BYTES_PER_ELEMENT) return false;
+    const bytes = Buffer.from(value, "latin1");
+    let squares = 0;
+    for (let at = 0; at < bytes.length; at += Float32Array.BYTES_PER_ELEMENT) squares = Math.fround(squares + bytes.readFloatLE(at) ** 2);
+    return Number.isFinite(squares);
+  };
+  return { trace: /^/, has: (value) => value !== "" && !isValid(value) };
 }
 
 /** The values of a column that a target of this dialect would cut or zero in lenient mode; null if there are none. */
@@ -61,7 +71,7 @@ export function valuesNotHeld(column: ColumnDefinition, target: ColumnDefinition
 
 function onlyInMysql({ type }: ColumnDefinition, target: ColumnDefinition | undefined): ValueSet | null {
   if (target === undefined) return null;
-  if (type.name === "vector" && target.type.name === "vector") return otherDimensions(target.type);
+  if (type.name === "vector" && target.type.name === "vector") return invalidVectors(target.type);
   const isText = [type, target.type].every(({ name }) => typeFacts[name].family === "text");
   // An unassigned half-width katakana.
   return isText && /^(?:ujis|eucjpms)$/.test(type.charset ?? "") ? matching(/\x8e\xa0/) : null;
