@@ -145,6 +145,12 @@ describe("a filter judges", () => {
     expect((await target.sql("SHOW TABLES FROM d")).flatMap(Object.values).join()).toBe("s,t,u");
   });
 
+  test("the DROP in a CREATE OR REPLACE like the statement that a pattern ignores", async () => {
+    const config = await prepare(source, target, { copied, logged: "INSERT u VALUES (1, 2); CREATE OR REPLACE TABLE u (a INT)" });
+    await catchUp({ ...config, filters: [{ ...filter("", ""), events: [], sqlPatterns: ["^CREATE OR REPLACE"] }] });
+    expect(await target.sql("SELECT * FROM d.u")).toEqual([{ id: "1", v: "2" }]);
+  });
+
   test("each table of a DROP by a pattern that names it", async () => {
     const config = await prepare(source, target, { copied, logged: "DROP TABLE u, t" });
     await catchUp({ ...config, filters: [{ ...filter("", ""), events: [], sqlPatterns: ["^DROP TABLE u"] }] });

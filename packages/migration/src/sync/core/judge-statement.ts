@@ -81,7 +81,10 @@ function judgeClause({ eventFilter, tracker }: Judges, statement: DdlStatement, 
   const eventTypes = ddlEventTypes(statement, before ?? tracker.table(first.schema, first.name), tracker);
   // CREATE OR REPLACE, DROP DATABASE and a rename out of the task drop a table without saying so.
   const isImplied = statement.kind === "dropTables" && !/^DROP (?:TABLE|SEQUENCE) /i.test(event.sql);
-  const sql = isImplied ? `DROP TABLE ${quoteTable(first.schema, first.name)}` : event.sql;
+  const sql =
+    isImplied && !eventFilter.ignoresText(first.schema, first.name, event.sql)
+      ? `DROP TABLE ${quoteTable(first.schema, first.name)}`
+      : event.sql;
   return strictest(eventFilter, [first, ...exchanged], eventTypes, sql);
 }
 
