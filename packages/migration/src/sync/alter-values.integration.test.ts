@@ -45,6 +45,14 @@ describe("a zone that the target does not know", () => {
   });
 
   test.each([
+    ["2020-07-01", [{ code: 26107 }, { code: 36173 }]],
+    ["1970-01-01 01:00:01", []],
+  ])("years after the zone's last summer time, the default %s gives the warnings %j", async (at, warnings) => {
+    const logged = `SET time_zone = 'Europe/Berlin', timestamp = 1700000000; ALTER TABLE t ADD n TIMESTAMP NULL DEFAULT '${at}'`;
+    expect(await doubtsOf(await prepare(source, target, { copied: dated("2020-07-01"), logged }))).toMatchObject(warnings);
+  });
+
+  test.each([
     ["ADD n DATETIME DEFAULT NOW(), ADD m TIMESTAMP DEFAULT NOW(), ADD k INT DEFAULT (id + 1)", []],
     ["ADD m TIMESTAMP NULL, ADD n DATETIME DEFAULT (UTC_TIMESTAMP())", []],
     ["ADD n DATETIME DEFAULT (FROM_UNIXTIME(id))", [{ code: 36173 }]],

@@ -22,7 +22,7 @@ import type { PlaceName } from "./core/written-statement.ts";
 import type { DdlHandlerOptions } from "./ddl-options.ts";
 import type { LoggedDdl } from "./logged-ddl.ts";
 import { commentVersion } from "./server-defaults.ts";
-import { hasZonedBound, type TimeZones } from "./time-zones.ts";
+import { hasZonedBound, namedDays, type TimeZones } from "./time-zones.ts";
 
 const yearSeconds = 365 * 86_400;
 
@@ -42,7 +42,11 @@ export async function warnOfLastingDoubts(
     const reasons = before === null ? [] : await endedRisks(options, before, table, event.sql, signal);
     const zoned = zonedPart(before, table, event.sql);
     const year = { firstSeconds: event.timestamp - yearSeconds, lastSeconds: event.timestamp };
-    if (zoned !== null && !(await zones.isExact(event, signal)) && !(await zones.keepsOffset(event, year, signal)))
+    if (
+      zoned !== null &&
+      !(await zones.isExact(event, signal)) &&
+      !(await zones.keepsOffset(event, [year, ...namedDays(event.sql)], signal))
+    )
       reasons.push(`the target lacks the rules of the source's time zone, on which ${zoned} depends`);
     const divided = addedColumns(before, table).find(({ defaultSql = "" }) => /^[^']*\//.test(defaultSql));
     if (divided !== undefined && flavor === "mysql" && sourceVersion !== commentVersion(target.serverVersion))

@@ -92,7 +92,7 @@ export async function refuseShiftedTimes(
     const seconds = `NULLIF(UNIX_TIMESTAMP(CAST(${nameLiteral(old.name)} AS DATETIME)), 0)`;
     const { rows } = await target.query(`SELECT MIN(${seconds}), MAX(${seconds}) FROM ${bytesOf(quoteTable(to.schema, to.table))}`, signal);
     const [first, last] = rows[0] ?? [];
-    if (first == null || (await zones.keepsOffset(event, { firstSeconds: Number(first), lastSeconds: Number(last) }, signal))) continue;
+    if (first == null || (await zones.keepsOffset(event, [{ firstSeconds: Number(first), lastSeconds: Number(last) }], signal))) continue;
     throw dmErrors.ddlJob(
       [excerpt(event.sql)],
       new Error(

@@ -25,6 +25,18 @@ export function hasZonedBound(sql: string): boolean {
   return bounds >= 0 && /\bUNIX_TIMESTAMP\b/i.test(sql.slice(bounds));
 }
 
+/** The days that a statement names. A zone may have had other rules then than in recent years. */
+export function namedDays(sql: string): Period[] {
+  const days = new Set(
+    sql
+      .matchAll(/\b(\d{4})[-/.](\d\d?)[-/.](\d\d?)/g)
+      .map(([, year, month, day]) => Date.UTC(Number(year), Number(month) - 1, Number(day)) / 1000),
+  );
+  return [...days]
+    .filter((seconds) => seconds >= 0 && seconds < 2 ** 32)
+    .map((seconds) => ({ firstSeconds: seconds, lastSeconds: seconds + daySeconds }));
+}
+
 export class TimeZones {
   readonly #options: TimeZonesOptions;
   /** Caches whether the target knows each zone name. */
@@ -61,10 +73,12 @@ export class TimeZones {
     return event.timeZone === null || event.timeZone === (await this.of(event, signal));
   }
 
-  /** Whether the statement's zone has the same offset throughout this period as at the statement's time. */
-  async keepsOffset({ timeZone, timestamp }: QueryEvent, { firstSeconds, lastSeconds }: Period, signal: AbortSignal): Promise<boolean> {
-    // The period may be in local time, which is less than a day away from UTC.
-    const moments = momentsOf(firstSeconds - daySeconds, Math.min(lastSeconds + daySeconds, 2 ** 32), 14 * daySeconds);
+  /** Whether the statement's zone has the same offset throughout these periods as at the statement's time. */
+  async keepsOffset({ timeZone, timestamp }: QueryEvent, periods: readonly Period[], signal: AbortSignal): Promise<boolean> {
+    // A period may be in local time, which is less than a day away from UTC.
+    const moments = periods.flatMap(({ firstSeconds, lastSeconds }) =>
+      momentsOf(firstSeconds - daySeconds, Math.min(lastSeconds + daySeconds, 2 ** 32), 14 * daySeconds),
+    );
     return !varies(await offsets(await this.#options.source(), timeZone ?? "+00:00", [timestamp, ...moments], signal));
   }
 
