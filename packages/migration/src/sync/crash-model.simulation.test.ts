@@ -1,10 +1,10 @@
 /**
  * Workers that die, or freeze and wake, anywhere in replication after a copy, while the source may be another server each time:
- * the reader, the applier, the net changes, the batches, the guard and the checkpoint are the real ones; source and target are in
- * memory. At the end target equals source.
+ * the reader, the tables, the applier, the net changes, the batches, the guard and the checkpoint are the real ones; source and target
+ * are in memory. At the end target equals source.
  */
 import { isCodedError, seededRandom, type World } from "@skein/base";
-import { type BinlogEvent, type MariadbGtidSet, type Position, parseCreateTable, type Row, type RowDecoder } from "@skein/mysql";
+import { type BinlogEvent, type MariadbGtidSet, type Position, parseCreateTable, type Row } from "@skein/mysql";
 import { repeatCommand, Simulation, seeds } from "@skein/sim";
 import { describe, expect, test } from "vitest";
 import { dmErrors } from "../errors.ts";
@@ -14,28 +14,20 @@ import { LogOrder } from "./core/log-order.ts";
 import { Operators } from "./core/operators.ts";
 import { PositionGuard } from "./core/position-guard.ts";
 import { TablePlaces } from "./core/table-places.ts";
-import { planTable, type TablePlan } from "./core/table-plan.ts";
 import { TransactionOutline } from "./core/transaction-outline.ts";
 import { LogReader, type LogReaderOptions } from "./log-reader.ts";
 import { Structures } from "./structures.ts";
-import type { TableState } from "./tables.ts";
-import { type MemoryLog, type MemoryRowsEvent, MemorySource } from "./testing/memory-source.ts";
+import type { CopyWatermarks } from "./tables.ts";
+import { type MemoryLog, MemorySource } from "./testing/memory-source.ts";
+import { memoryTables } from "./testing/memory-tables.ts";
 import { type BrokenRule, type GateAnswer, MemoryServer, MemoryTarget } from "./testing/memory-target.ts";
 
 /** A safeguard to disable, to prove that the simulation notices. */
 type Rule = BrokenRule | "safeMode" | "tablePlaces" | "gtids" | "changesCounted" | "rollbacks" | "preparedWait" | "engines";
 
 const definitionOf = (sql: string) => parseCreateTable(sql, { flavor: "mariadb", schema: "s" });
-const definitions = {
-  t: definitionOf("CREATE TABLE t (id INT NOT NULL, u INT, n INT, PRIMARY KEY (id), UNIQUE KEY (u))"),
-  k: definitionOf("CREATE TABLE k (a INT, b INT)"),
-};
-const plans: Readonly<Record<string, TablePlan>> = {
-  t: planTable(definitions.t, definitions.t),
-  k: planTable(definitions.k, definitions.k),
-};
-const decode: RowDecoder["decode"] = (event) => [...(event as MemoryRowsEvent).rows];
-const decoder: RowDecoder = { columnNames: null, decode, decodePartial: decode, isComplete: () => true };
+const keyed = "CREATE TABLE t (id INT NOT NULL, u INT, n INT, PRIMARY KEY (id), UNIQUE KEY (u))";
+const keyless = definitionOf("CREATE TABLE k (a INT, b INT)");
 const settle = () => new Promise<void>((resolve) => setImmediate(resolve));
 
 interface Worker {
@@ -108,11 +100,7 @@ async function runSeed(
   const world: World = { ...simulated, clock: { ...simulated.clock, afterTurn: (run) => void setImmediate(run) } };
   const server = new MemoryServer();
   const isMyisam = random.chance(0.3);
-  const planOf = (table: string): TablePlan => ({
-    ...(plans[table] as TablePlan),
-    isTransactional: table !== "t" || !isMyisam || rule === "engines",
-  });
-  const planned: Readonly<Record<string, TablePlan>> = { t: planOf("t"), k: planOf("k") };
+  const definitions = [definitionOf(`${keyed} ENGINE = ${isMyisam && rule !== "engines" ? "MyISAM" : "InnoDB"}`), keyless];
   server.create("s.t", [["id"], ["u"]], !isMyisam);
   server.create("s.k", []);
 
@@ -136,30 +124,14 @@ async function runSeed(
   for (const [a, b] of seenAt(snapshot).k) server.run([`INSERT INTO s.k (a,b) VALUES (${a},${b})`]);
 
   const order = new LogOrder(hasFailovers && rule !== "gtids" ? "gtid" : "file");
-  const watermarks: Readonly<Record<string, { low: Position; safe: Position | null }>> = {
-    t: { low: endAt(low), safe: rule === "safeMode" ? null : endAt(high) },
-    k: { low: endAt(snapshot), safe: null },
-  };
-  const stateOf = (table: string): TableState => ({
-    schema: "s",
-    table,
-    map: { tableId: 1, schema: "s", table, columns: [], primaryKey: null, fingerprint: table },
-    rows: {
-      plan: planned[table] as TablePlan,
-      decoder,
-      periodEnd: null,
-      filter: null,
-      decisions: { insert: "do", update: "do", delete: "do" },
-    },
-    copiedUntil: watermarks[table]?.low ?? null,
-    safeUntil: watermarks[table]?.safe ?? null,
-  });
-  const tables: LogReaderOptions["tables"] = {
-    cached: () => undefined,
-    repeatsCascades: true,
-    repeatCascades: () => {},
-    isCopied: (_schema, table, end, gtid) => order.isCovered({ start: end, end, gtid: gtid ?? null }, watermarks[table]?.low as Position),
-    resolve: async ({ table }) => stateOf(table),
+  const copy: CopyWatermarks = {
+    lowest: endAt(low),
+    end: endAt(high),
+    table: (_schema, table) => ({
+      low: endAt(table === "t" ? low : snapshot),
+      high: endAt(table !== "t" ? snapshot : rule === "safeMode" ? low : high),
+      definition: definitions.find(({ name }) => name === table) ?? null,
+    }),
   };
 
   async function* events(start: Position): AsyncGenerator<readonly BinlogEvent[], void, void> {
@@ -204,14 +176,9 @@ async function runSeed(
         batchBytesMax: 1_000_000,
         flushIntervalMs: random.chance(0.5) ? 0 : 1_000_000,
         start,
-        extraStatements: () => (random.chance(0.2) ? [structures.keepStatement(definitions.k, applier.applied)] : []),
+        extraStatements: () => (random.chance(0.2) ? [structures.keepStatement(keyless, applier.applied)] : []),
         placeStatement: ({ schema, table }, place) =>
-          structures.placeStatement(
-            schema,
-            table,
-            rule === "changesCounted" ? { ...place, changes: place.rowsEvent } : place,
-            definitions.k,
-          ),
+          structures.placeStatement(schema, table, rule === "changesCounted" ? { ...place, changes: place.rowsEvent } : place, keyless),
         signal,
       });
       const reader = new LogReader({
@@ -222,7 +189,7 @@ async function runSeed(
         order,
         applier,
         guard,
-        tables,
+        tables: memoryTables(target, order, copy, definitions),
         places,
         statements: {
           handle: async () => {

@@ -32,7 +32,7 @@ export interface PastStructuresOptions {
   readonly source: () => Promise<Connection>;
   readonly target: Target;
   readonly targets: TargetDefinitions;
-  readonly pending: PendingAlters;
+  readonly pending: Pick<PendingAlters, "list">;
   readonly sourceFlavor: "mysql" | "mariadb";
   readonly router: Router;
   /** Null without `shard-mode`. */

@@ -3,7 +3,16 @@
  * or are prepared and finished later. `history` holds the table contents after each one.
  */
 import type { Random } from "@skein/base";
-import { type BinlogEvent, MariadbGtidSet, type Position, type QueryEvent, type Row, type RowsEvent, type TableMap } from "@skein/mysql";
+import {
+  type BinlogEvent,
+  columnType,
+  MariadbGtidSet,
+  type Position,
+  type QueryEvent,
+  type Row,
+  type RowsEvent,
+  type TableMap,
+} from "@skein/mysql";
 
 export type Action = "insert" | "update" | "delete";
 
@@ -181,8 +190,16 @@ export interface MemoryServerLog {
   readonly random: Random;
 }
 
-const mapOf = (table: string): TableMap => ({ tableId: 1, schema: "s", table, columns: [], primaryKey: null, fingerprint: table });
-const maps = { t: mapOf("t"), k: mapOf("k") };
+const integer = { type: columnType.long, meta: 0, name: null, unsigned: null, collation: null, members: null, visible: null };
+const mapOf = (table: string, ...nullables: boolean[]): TableMap => ({
+  tableId: 1,
+  schema: "s",
+  table,
+  columns: nullables.map((nullable) => ({ ...integer, nullable })),
+  primaryKey: null,
+  fingerprint: table,
+});
+const maps = { t: mapOf("t", false, true, true), k: mapOf("k", true, true) };
 
 export class MemoryLog {
   /** By transaction. */
