@@ -144,6 +144,12 @@ test.each([
   await check(mysql9, mariadb11, { copied: sql, logged: "DO 0", ...end });
 });
 
+test("MariaDB's REF_SYSTEM_ID restricts no values in MySQL either", async () => {
+  const logged = `CREATE TABLE t (id INT PRIMARY KEY, p POINT REF_SYSTEM_ID=4326); ALTER TABLE t ADD q POINT REF_SYSTEM_ID=4326;
+    INSERT t VALUES (1, POINT(1, 2), POINT(3, 4))`;
+  await check(mariadb10, mysql9, { copied: "", logged });
+});
+
 test("zero dates in old rows do not stop an ALTER that MySQL ran without reading them", async () => {
   const copied = "SET sql_mode = ''; CREATE TABLE t (id INT NOT NULL, at DATETIME, g INT AS (1)); INSERT t (id, at) VALUES (1, 0)";
   await check(mysql8, mariadb10, {

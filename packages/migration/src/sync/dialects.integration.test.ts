@@ -544,6 +544,8 @@ test.each([
 test.each([
   ["CREATE TABLE n (v INT) PAGE_COMPRESSED = 1", 26146, "`d`.`n` differently: table option PAGE_COMPRESSED is left out"],
   ["ALTER TABLE t ENGINE = Aria", 26146, "`d`.`t` differently: storage engine Aria becomes InnoDB"],
+  ["CREATE TABLE n (y YEAR(2))", 26146, "`d`.`n` differently: type year(2) becomes year"],
+  ["ALTER TABLE t ADD y YEAR(2)", 26146, "`d`.`t` differently: type year(2) becomes year"],
   ["ALTER DATABASE d COMMENT 'shop'", 26146, "`d` differently: the comment of the schema is left out"],
   ["ALTER TABLE t ADD s VARCHAR(9) COLLATE utf8mb4_uca1400_as_cs", 26144, "utf8mb4_uca1400_as_cs gets utf8mb4_0900_as_cs"],
   ["ALTER DATABASE d COLLATE utf8mb4_uca1400_as_ci", 26144, "utf8mb4_uca1400_as_ci gets utf8mb4_0900_as_ci"],

@@ -24,6 +24,8 @@ export interface TypeSpec {
   /** The BINARY attribute: the `_bin` collation of the charset. */
   readonly binaryCollation?: boolean;
   readonly srid?: number;
+  /** It is MariaDB's REF_SYSTEM_ID, which refuses no value. */
+  readonly isSridHint?: true;
 }
 
 export interface CheckSpec {

@@ -319,6 +319,7 @@ function attribute(cursor: TokenCursor, column: Mutable<ColumnSpec>, type: Mutab
       cursor.take();
       cursor.eat("=");
       type.srid = cursor.integer("a spatial reference id");
+      type.isSridHint = true;
       return true;
     case "COLUMN_FORMAT":
     case "STORAGE":

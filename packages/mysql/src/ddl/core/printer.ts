@@ -273,6 +273,10 @@ class Printer {
     let { name, length }: { name: string; length?: number | undefined } = type;
     if (this.#dialect !== "mariadb") {
       const { textForm } = typeFacts[type.name];
+      if (type.name === "year" && length === 2) {
+        length = undefined;
+        this.#note("type year(2) becomes year, which is read with four digits", true);
+      }
       if (textForm !== undefined) {
         ({ name, length } = textForm);
         this.#note(`type ${type.name} becomes ${name}${length === undefined ? "" : `(${length})`}`);
@@ -308,7 +312,7 @@ class Printer {
     if (column.nullable !== undefined && !(this.#dialect === "mariadb" && column.generated !== undefined)) {
       text += column.nullable ? " NULL" : " NOT NULL";
     }
-    if (column.type.srid !== undefined && this.#dialect === "mysql") text += ` SRID ${column.type.srid}`;
+    if (column.type.srid !== undefined && column.type.isSridHint !== true && this.#dialect === "mysql") text += ` SRID ${column.type.srid}`;
     if (column.invisible) {
       if (this.#dialect === "tidb") this.#note(`column ${column.name} is visible: TiDB has no invisible columns`);
       else text += this.#dialect === "mysql" ? " /*!80023 INVISIBLE */" : " INVISIBLE"; // older ones have it visible

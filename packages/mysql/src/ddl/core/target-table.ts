@@ -146,7 +146,7 @@ function asWritten(sql: string): string {
 function withoutDisplayWidth(column: ColumnSpec): ColumnSpec {
   const { length, ...type } = column.type;
   const isInteger = typeFacts[type.name].family === "integer";
-  if (!isInteger || type.zerofill || (type.name === "tinyint" && length === 1)) return column;
+  if (!isInteger || type.zerofill || (type.name === "tinyint" && length === 1) || (type.name === "year" && length === 2)) return column;
   return { ...column, type };
 }
 
