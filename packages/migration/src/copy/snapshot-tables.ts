@@ -168,7 +168,7 @@ async function replayMayGoWrong(
   signal: AbortSignal,
 ): Promise<boolean> {
   if (!isUnread(table)) return false;
-  const key = await targetKey(run.target, definition, table.route, signal);
+  const key = await targetKey(run, definition, table.route, signal);
   if (key === "fitting" || (key === "none" ? run.config.mode === "full" : await isMerged(run, table, signal))) return false;
   if (run.flavor === "mariadb" && !lacksTransactions(definition)) return true;
   const grants = await sourceWork(() => readGrants(connection, signal), signal);

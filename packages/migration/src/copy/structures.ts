@@ -13,6 +13,7 @@ import {
   parseCreateTable,
   quoteIdentifier,
   quoteText,
+  type ServerFlavor,
   type TableDefinition,
   targetCreateTable,
 } from "@skein/mysql";
@@ -182,7 +183,7 @@ export async function prepareTargetTable(
   const mayLackMembers = definition.columns.some(({ type }) => type.members?.some((member) => member.includes("?")));
   const isLenient = !mayLackMembers && takesSameValues(definition, found.definition, route.extracted);
   // INSERT makes the server report rows that collide on its key.
-  const isStricter = hasStricterKey(definition, found.definition, dialectOf(target));
+  const isStricter = hasStricterKey(definition, found.definition, { source: options.flavor, target: dialectOf(target) });
   const onlyInserts = takesOnlyInserts(found.definition) || isStricter;
   const session =
     `SET SESSION sql_mode = '${isLenient ? lenientMode : strictMode}'` +
@@ -312,14 +313,14 @@ export async function hasLeftPlace(target: Target, route: Route, { definition }:
 
 /** How the target's table tells rows apart, compared with the source's. Also for a table that the copy has yet to create. */
 export async function targetKey(
-  target: Target,
+  { target, flavor }: { readonly target: Target; readonly flavor: ServerFlavor },
   source: TableDefinition,
   route: Route,
   signal: AbortSignal,
 ): Promise<"none" | "stricter" | "fitting"> {
   const found = await readTargetTable(target, route, signal);
-  const dialect = dialectOf(target);
-  if (found === null ? getsStricterKey(source, dialect, target.collations) : hasStricterKey(source, found.definition, dialect))
+  const servers = { source: flavor, target: dialectOf(target) };
+  if (found === null ? getsStricterKey(source, servers, target.collations) : hasStricterKey(source, found.definition, servers))
     return "stricter";
   if (found === null) return "fitting";
   // A key that the target numbers by itself finds no row of the source.

@@ -150,6 +150,13 @@ test("MariaDB's REF_SYSTEM_ID restricts no values in MySQL either", async () => 
   await check(mariadb10, mysql9, { copied: "", logged });
 });
 
+test("CHAR keys that only MariaDB's 0900 collation tells apart stop the task", async () => {
+  const sql = "CREATE TABLE t (k CHAR(6) COLLATE utf8mb4_0900_ai_ci PRIMARY KEY); INSERT t VALUES ('ss'), ('ß')";
+  await check(mariadb11, mysql9, { copied: sql, logged: "DO 0", stopsWith: 36105 });
+  await check(mariadb11, mysql9, { copied: "", logged: sql, stopsWith: 36105 });
+  await expect(dumpAndLoad(mariadb11, mysql8, sql)).rejects.toMatchObject({ code: 36105 });
+});
+
 test("zero dates in old rows do not stop an ALTER that MySQL ran without reading them", async () => {
   const copied = "SET sql_mode = ''; CREATE TABLE t (id INT NOT NULL, at DATETIME, g INT AS (1)); INSERT t (id, at) VALUES (1, 0)";
   await check(mysql8, mariadb10, {

@@ -360,6 +360,7 @@ export class Tables {
     const role = await this.#options.targets.role(route.schema, route.table, signal);
     const jsonColumns = hasJsonTable(server) ? map.columns.flatMap(({ type }, at) => (type === columnType.json ? [at] : [])) : [];
     const plan = planTable(definition, target, route.extracted, role, server.isTiDB ? "tidb" : server.flavor, {
+      isFromMariadb: this.#options.sourceFlavor === "mariadb",
       jsonColumns,
       hasLongTimestamps: hasLongTimestamps(server),
       hasOwnCascades: role === "cascadesUpdates" && (await this.#options.targets.hasOwnCascades(signal)),

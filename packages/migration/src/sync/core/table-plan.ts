@@ -126,11 +126,12 @@ export interface TablePlan {
   readonly uniques: readonly UniqueKey[];
 }
 
-interface TargetAbilities {
+interface ServerFacts {
+  readonly isFromMariadb?: boolean;
   /** Indexes of the source's JSON columns, if the target can rebuild their documents exactly. */
   readonly jsonColumns?: readonly number[];
   readonly hasLongTimestamps?: boolean;
-  /** It runs the cascades of this table's updates outside InnoDB. */
+  /** The target runs the cascades of this table's updates outside InnoDB. */
   readonly hasOwnCascades?: boolean;
   /** Its extra columns are those of other shards. Without a default they get their type's zero, as when this shard adds them. */
   readonly hasOthersColumns?: boolean;
@@ -155,7 +156,13 @@ export function planTable(
   extracted: readonly ExtractedValue[] = [],
   role: ForeignKeyRole = "none",
   dialect: DdlDialect = "mariadb",
-  { jsonColumns = [], hasLongTimestamps = false, hasOwnCascades = false, hasOthersColumns = false }: TargetAbilities = {},
+  {
+    jsonColumns = [],
+    hasLongTimestamps = false,
+    hasOwnCascades = false,
+    hasOthersColumns = false,
+    isFromMariadb = false,
+  }: ServerFacts = {},
 ): TablePlan {
   const byName = new Map(target.columns.map((column) => [column.name.toLowerCase(), column]));
   const columns: PlanColumn[] = [];
@@ -270,7 +277,7 @@ export function planTable(
     overwritesSingly: dialect === "mysql" && hasWords,
     longKeys: uniques.flatMap(({ index }, at) => (dialect === "mariadb" && index.kind === "unique" && index.using === "hash" ? at : [])),
     plainInserts: hasPeriodKey || keepsRowStart || isSequence,
-    hasStricterKey: hasStricterKey(source, target, dialect),
+    hasStricterKey: hasStricterKey(source, target, { source: isFromMariadb ? "mariadb" : "mysql", target: dialect }),
     isStrict: !takesSameValues(source, { ...target, columns: judged }, extracted),
     keepsRowStart,
     // Only the last state of a sequence counts.

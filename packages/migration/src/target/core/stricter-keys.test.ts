@@ -18,7 +18,7 @@ test.each([
   ["k INT PRIMARY KEY", "k INT, own INT AUTO_INCREMENT PRIMARY KEY", false],
   ["k ENUM('a') PRIMARY KEY", "k ENUM('a') COLLATE utf8mb4_general_ci PRIMARY KEY", false],
 ])("rows distinct under (%s) can collide under (%s): %s", (source, target, expected) => {
-  expect(hasStricterKey(table(source), table(target), "mariadb")).toBe(expected);
+  expect(hasStricterKey(table(source), table(target), { source: "mysql", target: "mariadb" })).toBe(expected);
 });
 
 test.each([
@@ -38,11 +38,11 @@ test.each([
   ["latin1_german1_ci", "tidb", false],
   ["utf8mb3_general_ci", "tidb", false],
 ] as const)("a key with %s becomes stricter in %s: %s", (collation, dialect, expected) => {
-  expect(getsStricterKey(table(`k VARCHAR(9) COLLATE ${collation} PRIMARY KEY`), dialect)).toBe(expected);
-  expect(getsStricterKey(table(`k INT PRIMARY KEY, v VARCHAR(9) COLLATE ${collation}`), dialect)).toBe(false);
+  expect(getsStricterKey(table(`k VARCHAR(9) COLLATE ${collation} PRIMARY KEY`), { source: "mysql", target: dialect })).toBe(expected);
+  expect(getsStricterKey(table(`k INT PRIMARY KEY, v VARCHAR(9) COLLATE ${collation}`), { source: "mysql", target: dialect })).toBe(false);
 });
 
 test("MariaDB's collation with the name of MySQL's is another one", () => {
   const both = table("k VARCHAR(9) COLLATE utf8mb4_0900_ai_ci PRIMARY KEY", "mysql");
-  expect(hasStricterKey(both, both, "mariadb")).toBe(true);
+  expect(hasStricterKey(both, both, { source: "mysql", target: "mariadb" })).toBe(true);
 });

@@ -9,6 +9,7 @@ import {
   type IndexDefinition,
   isNoPad,
   mapCollation,
+  type ServerFlavor,
   type TableDefinition,
   typeFacts,
 } from "@skein/mysql";
@@ -18,8 +19,12 @@ type Part = IndexDefinition["parts"][number];
 
 const isUnique = ({ kind }: IndexDefinition) => kind === "primary" || kind === "unique";
 
-/** @param dialect of the target */
-export function hasStricterKey(source: TableDefinition, target: TableDefinition, dialect: DdlDialect): boolean {
+interface Servers {
+  readonly source: ServerFlavor;
+  readonly target: DdlDialect;
+}
+
+export function hasStricterKey(source: TableDefinition, target: TableDefinition, servers: Servers): boolean {
   const [own, there] = [columnsOf(source), columnsOf(target)];
   /** The target computes these by itself: from the columns that they read, some of which it computes too. */
   const isComputedAlike = ({ column, expression = "" }: Part): boolean => {
@@ -28,7 +33,7 @@ export function hasStricterKey(source: TableDefinition, target: TableDefinition,
     const inputs = inputsOf(value, target.columns);
     return (
       [value, ...inputs].every((each) => each.generated === undefined || isReproducible(each, target.columns)) &&
-      inputs.every(({ name, type }) => keepsDifferences(own.get(name.toLowerCase())?.type ?? type, type, dialect))
+      inputs.every(({ name, type }) => keepsDifferences(own.get(name.toLowerCase())?.type ?? type, type, servers))
     );
   };
   /** Values that differ in the source's part differ in the target's. */
@@ -37,7 +42,7 @@ export function hasStricterKey(source: TableDefinition, target: TableDefinition,
     if (from.column.toLowerCase() !== to.column.toLowerCase()) return false;
     if (to.prefixLength !== undefined && (from.prefixLength ?? Number.POSITIVE_INFINITY) > to.prefixLength) return false;
     const [type, typeThere] = [own.get(from.column.toLowerCase())?.type, there.get(to.column.toLowerCase())?.type];
-    return type === undefined || typeThere === undefined || keepsDifferences(type, typeThere, dialect);
+    return type === undefined || typeThere === undefined || keepsDifferences(type, typeThere, servers);
   };
   /** Ids that the target generates itself never collide. */
   const isOwnNumber = ({ column }: Part) =>
@@ -52,12 +57,14 @@ export function hasStricterKey(source: TableDefinition, target: TableDefinition,
 }
 
 /** For a table that is yet to be created from the source's definition. `known`: the target's collations, if it lists them. */
-export function getsStricterKey(source: TableDefinition, dialect: DdlDialect, known?: ReadonlySet<string>): boolean {
+export function getsStricterKey(source: TableDefinition, servers: Servers, known?: ReadonlySet<string>): boolean {
   const columns = source.columns.map((column) => {
     const { collation } = column.type;
-    return collation == null ? column : { ...column, type: { ...column.type, collation: mapCollation(collation, dialect, known).name } };
+    return collation == null
+      ? column
+      : { ...column, type: { ...column.type, collation: mapCollation(collation, servers.target, known).name } };
   });
-  return hasStricterKey(source, { ...source, columns }, dialect);
+  return hasStricterKey(source, { ...source, columns }, servers);
 }
 
 /** As written, and as a server prints it. */
@@ -69,13 +76,13 @@ function columnsOf({ columns }: TableDefinition) {
   return new Map(columns.map((column) => [column.name.toLowerCase(), column]));
 }
 
-function keepsDifferences(own: ColumnType, there: ColumnType, dialect: DdlDialect): boolean {
+function keepsDifferences(own: ColumnType, there: ColumnType, { source, target }: Servers): boolean {
   const to = collationOf(there);
   if (to === null || !/^(?:text|bytes|fixedBytes)$/.test(typeFacts[own.name].family)) return true;
   const from = collationOf(own) ?? "binary";
-  // MariaDB's 0900 collations are other names for its own, which follow a later Unicode than MySQL's.
+  // MariaDB's 0900 collations are other names for its own, which follow a later Unicode than MySQL's, and pad a CHAR in an index.
   // Each family also has its own rules for Croatian in Unicode.
-  if (from === to) return !(dialect === "mariadb" && /_0900_a/.test(to)) && !/^u\w+_croatian_ci$/.test(to);
+  if (from === to) return !([source, target].includes("mariadb") && /_0900_a/.test(to)) && !/^u\w+_croatian_ci$/.test(to);
   // 'a' and 'a ' are one value where texts are padded.
   if (!isNoPad(to) && isNoPad(from)) return false;
   // Even the nearest collation of another family treats some texts as equal that the source's does not.
