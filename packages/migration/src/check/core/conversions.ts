@@ -165,6 +165,10 @@ class Walk {
     const [first = "null", second = "null"] = kinds;
     if (mixesTimes(name, kinds) || isChangedTextCall(name, args) || extractsDayAndTime(name, args)) this.dependsOnVersion = true;
     if (isUnportableCall(name, args)) this.#unknown();
+    if (hasDisputedEdge(name, args)) {
+      this.dependsOnVersion = true;
+      this.#unknown();
+    }
     if (name === "date_add" || name === "date_sub") {
       this.#convert(first, "moment");
       const unit = args[2];
@@ -278,6 +282,13 @@ function isUnportableCall(name: string, args: readonly Ast.Expression[]): boolea
   // Where it needs a valid date, MariaDB passes over a zero date as if it were NULL.
   if (needsValidDate.test(name) && [first, second].some(isFirstOfSeveral)) return true;
   return extractsDayAndTime(name, args);
+}
+
+/** Every server has its own answer for a day before 0001-01-01, which many programs store for "no date", and for a week's mode of NULL. */
+function hasDisputedEdge(name: string, [, second]: readonly Ast.Expression[]): boolean {
+  const isConstant = second?.kind === "literal" && /^\d+$/.test(second.value);
+  if (name === "week" || name === "yearweek") return second !== undefined && !isConstant;
+  return name === "date_sub" || (name === "date_add" && !isConstant);
 }
 
 function isFirstOfSeveral(node: Ast.Expression | undefined): boolean {

@@ -86,6 +86,9 @@ test.each([
   "TEXT AS (date_format(d, '%x-%v'))",
   "TEXT AS (replace(s, 'a', s))",
   "DATE AS (coalesce(d, d) + interval 1 day)",
+  "DATE AS (d + interval a day)",
+  "DATE AS (d - interval 1 day)",
+  "INT AS (week(d, a))",
   "INT AS (extract(day_hour from d))",
 ])("the families convert the values of %s differently", (column) => {
   expect([codes(`${inputs}, g ${column}`), codes(`${inputs}, g ${column}`, false, true)]).toEqual([[], [26106]]);
@@ -116,7 +119,7 @@ test.each([
   "DATE AS (date(t6))",
   "DATE AS (cast(t6 as date))",
   "DATE AS (date_format(d, '%Y-%m-01'))",
-  "DATE AS (d + interval a day)",
+  "DATE AS (d + interval 7 day)",
   "INT AS (year(d) * 100 + month(d))",
   "INT AS (if(t6 is null, 1, null))",
   "INT AS (case when e = 'x' and d > '2020-01-01' then a end)",
@@ -169,6 +172,8 @@ test.each([
 
 test.each([
   ["TEXT AS (`t` + 0)", 1],
+  ["DATE AS (`t` - interval 1 day)", 1],
+  ["DATE AS (`t` + interval 1 day)", 0],
   ["TEXT AS (md5(`n` * `n`))", 1],
   ["DOUBLE AS (`n` / 6)", 1],
   ["DOUBLE DEFAULT (`n` / 6)", 1],
