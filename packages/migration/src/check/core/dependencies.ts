@@ -105,7 +105,7 @@ export function dependsOnZone(column: Computed, columns: readonly ColumnDefiniti
 /** What makes an expression depend on each setting. The binlog records none of them with rows. */
 const settingUses: Readonly<Record<string, RegExp>> = {
   div_precision_increment: /\//,
-  default_week_format: /\bweek\((?![^(),]*,)/,
+  default_week_format: /\bweek\((?![^(),]*,)|\bextract\(week\b/,
   lc_time_names: /\b(?:monthname|dayname)\(|%name/,
   block_encryption_mode: /\baes_(?:en|de)crypt\(/,
 };

@@ -16,6 +16,9 @@ import {
   settingsOf,
 } from "./dependencies.ts";
 
+/** These end in 2038, 2106 or 3001, depending on the server. */
+const unixTime = /\bfrom_unixtime\(|\bunix_timestamp\((?!\))/;
+
 /** `column` is the target's. */
 export function generatedRisks(
   column: ColumnDefinition,
@@ -36,13 +39,16 @@ export function generatedRisks(
   }
   const isUnportable = !isPortable(column, target.columns);
   const differs = isTiDB ? isUnportable || printsChoice(column) : isOtherFamily && (isUnportable || comparesPadded(column, source));
-  if (differs || mapsCaseDifferently(column, source, target, isTiDB, isOtherFamily)) risks.push(dmErrors.familyDependentColumn([name]));
+  // A persisted one has the warning about its zone.
+  const hasOtherRange = (isOtherFamily || isTiDB) && !isPersisted(column, target) && unixTime.test(codeOf(column));
+  if (differs || hasOtherRange || mapsCaseDifferently(column, source, target, isTiDB, isOtherFamily))
+    risks.push(dmErrors.familyDependentColumn([name]));
   if ((isOtherFamily || isTiDB) && dependsOnCharset(column)) risks.push(dmErrors.charsetDependentColumn([name]));
   return risks;
 }
 
-/** MariaDB 11 has other default collations for Unicode, and another range for FROM_UNIXTIME() and CONVERT_TZ(). */
-const changedInMariadb = / (?:using|charset) (?:utf|ucs)\w+\)|\b(?:from_unixtime|convert_tz)\(/;
+/** MariaDB 11 has other default collations for Unicode, and another range for CONVERT_TZ(). */
+const changedInMariadb = / (?:using|charset) (?:utf|ucs)\w+\)|\bconvert_tz\(/;
 
 /** Between two series of one family. `existing` is null if the target has no such table yet. */
 export function versionRisks(
@@ -59,7 +65,7 @@ export function versionRisks(
     const { dependsOnVersion, comparesByDefault } = conversionsOf(column, columns);
     // MySQL 8.0 keeps more digits of a quotient than 9.7.
     if (from.flavor === "mysql") return dependsOnVersion || codeOf(column).includes("/");
-    return comparesByDefault || changedInMariadb.test(codeOf(column));
+    return comparesByDefault || changedInMariadb.test(codeOf(column)) || unixTime.test(codeOf(column));
   };
   const isOtherCheck = (expression: string) => hasChanged(computed(expression));
   const writes = [

@@ -11,11 +11,14 @@ function codes(columns: string, isTiDB = false, isOtherFamily = false): number[]
   return valueRisks(table, null, isTiDB, isOtherFamily).map(({ code }) => code);
 }
 
-test.each(["`a` / 3", "week(`d`)", "monthname(`d`)", "date_format(`d`,'%M')", "aes_encrypt(`a`,'k')"])("%s depends on a setting", (sql) => {
-  expect(codes(`g TEXT AS (${sql}) STORED`)).toEqual([26104]);
-  expect(codes(`g TEXT AS (${sql})`)).toEqual([]);
-  expect(codes(`g TEXT AS (${sql}), h TEXT AS (\`g\`) STORED`)).toEqual([26104]);
-});
+test.each(["`a` / 3", "week(`d`)", "extract(week from `d`)", "monthname(`d`)", "date_format(`d`,'%M')", "aes_encrypt(`a`,'k')"])(
+  "%s depends on a setting",
+  (sql) => {
+    expect(codes(`g TEXT AS (${sql}) STORED`)).toEqual([26104]);
+    expect(codes(`g TEXT AS (${sql})`)).toEqual([]);
+    expect(codes(`g TEXT AS (${sql}), h TEXT AS (\`g\`) STORED`)).toEqual([26104]);
+  },
+);
 
 test.each(["concat(`a`,'/')", "week(`d`,3)", "date_format(`d`,'%Y/%m')"])("%s depends on none", (sql) => {
   expect(codes(`g TEXT AS (${sql}) STORED`)).toEqual([]);
@@ -89,6 +92,8 @@ test.each([
   "DATE AS (d + interval a day)",
   "DATE AS (d - interval 1 day)",
   "INT AS (week(d, a))",
+  "BIGINT AS (unix_timestamp(d))",
+  "DATETIME AS (from_unixtime(a))",
   "INT AS (extract(day_hour from d))",
 ])("the families convert the values of %s differently", (column) => {
   expect([codes(`${inputs}, g ${column}`), codes(`${inputs}, g ${column}`, false, true)]).toEqual([[], [26106]]);
@@ -199,6 +204,15 @@ test.each([
   const server = (serverVersion: string) => ({ flavor: "mysql", serverVersion, isTiDB: false }) as const;
   expect(versionRisks(table, null, server("8.0.33"), server("9.7.4"))).toHaveLength(count);
   expect(versionRisks(table, null, server("8.0.33"), server("8.0.40"))).toEqual([]);
+});
+
+test.each([
+  ["unix_timestamp(d)", 1],
+  ["unix_timestamp()", 0],
+])("between series of MariaDB, %s has %i warnings", (sql, count) => {
+  const table = parseCreateTable(`CREATE TABLE t (d DATETIME, g BIGINT AS (${sql}))`, { flavor: "mariadb", schema: "d" });
+  const server = (serverVersion: string) => ({ flavor: "mariadb", serverVersion, isTiDB: false }) as const;
+  expect(versionRisks(table, null, server("11.8.9"), server("10.11.19"))).toHaveLength(count);
 });
 
 test.each([
