@@ -18,8 +18,8 @@ async function fill(inSource: string, inTarget = "DO 0"): Promise<void> {
   await target.sql(`${empty}; ${inTarget}`);
 }
 
-async function findings(config = comparingRows(testSubtask(source, target, { mode: "full" }))): Promise<string[]> {
-  await using copy = createCopyUnit(world, config, { worker: "w" });
+async function findings(config = comparingRows(testSubtask(source, target, { mode: "full" })), inWorld = world): Promise<string[]> {
+  await using copy = createCopyUnit(inWorld, config, { worker: "w" });
   await copy.run(never);
   const status = copy.status();
   if (status.kind !== "Load") throw new Error(`the unit is ${status.kind}`);
@@ -53,6 +53,21 @@ test("rows that are missing in the middle of a large table are found by their co
     `${create}; CREATE TRIGGER g BEFORE INSERT ON t FOR EACH ROW SET NEW.id = NEW.id - (NEW.id = 30000)`,
   );
   expect(await findings()).toEqual([expect.stringContaining("50000 rows in the source, and 49999 in the target")]);
+});
+
+test.each([
+  ["CONCAT(NEW.id)", []],
+  ["'same'", [expect.stringContaining("3 rows were read, and the target has 1")]],
+])("rows that a unique key overwrites are counted although the source is busy: %s", async (email, expected) => {
+  const create = "CREATE TABLE t (id INT PRIMARY KEY, email VARCHAR(9) CHARSET latin1 UNIQUE)";
+  await fill(
+    `${create}; INSERT t VALUES (1, '1'), (2, '2'), (3, '3')`,
+    `${create}; CREATE TRIGGER g BEFORE INSERT ON t FOR EACH ROW SET NEW.email = ${email}`,
+  );
+  const at = async (point: string) => {
+    if (point === "target:commit" && (await target.sql("SELECT 1 FROM d.t")).length > 0) await source.sql("UPDATE d.t SET id = id + 10");
+  };
+  expect(await findings(undefined, { ...world, faults: { at } })).toEqual(expected);
 });
 
 test("values of every type and rows that were there before are no difference", async () => {

@@ -15,14 +15,34 @@ import { countBothSides } from "../compare/row-counts.ts";
 import { createServers, type Servers } from "../compare/servers.ts";
 import { dmErrors, isServerFault } from "../errors.ts";
 import type { CopyRun, CopyTable } from "./copy-run.ts";
+import { overwrittenRows } from "./overwritten-rows.ts";
 import { unloggedWrites } from "./unlogged-writes.ts";
 
 /** An application may be waiting for the task to finish. */
 const samplingMsMax = 10_000;
 
 export async function sampleWarnings(run: CopyRun, source: Connection, signal: AbortSignal): Promise<CodedError[]> {
-  const { world, config, tables } = run;
-  if (config.syncer.compareRows === false || (await unloggedWrites(source, tables, signal)) !== "never") return [];
+  if (run.config.syncer.compareRows === false) return [];
+  const lost: CodedError[] = [];
+  const complete: CopyTable[] = [];
+  for (const table of run.tables) {
+    const warning = await overwrittenRows(run, table, signal);
+    if (warning === null) complete.push(table);
+    else lost.push(warning);
+  }
+  const warnings = [...lost, ...(await compareUnchanged(run, complete, source, signal))];
+  for (const error of warnings) run.world.log.warn("copied rows differ in the target", { task: run.config.name, error });
+  return warnings;
+}
+
+async function compareUnchanged(
+  run: CopyRun,
+  tables: readonly CopyTable[],
+  source: Connection,
+  signal: AbortSignal,
+): Promise<CodedError[]> {
+  const { world, config } = run;
+  if ((await unloggedWrites(source, run.tables, signal)) !== "never") return [];
   const position = async () => formatPosition(await currentPosition(source, signal));
   const before = await position();
   const unchanged = tables.filter(({ kind, row }) => kind === "table" && row.low !== null && formatPosition(row.low) === before);
@@ -36,9 +56,7 @@ export async function sampleWarnings(run: CopyRun, source: Connection, signal: A
     if (!limit.isOver && !isServerFault(error)) throw error;
     world.log.info("not all copied tables were sampled", { task: config.name, error });
   }
-  if ((await position()) !== before) return [];
-  for (const error of warnings) world.log.warn("copied rows differ in the target", { task: config.name, error });
-  return warnings;
+  return (await position()) === before ? warnings : [];
 }
 
 async function* differingTables(
