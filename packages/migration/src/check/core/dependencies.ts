@@ -92,7 +92,8 @@ export function mentions(expression: string, column: string): boolean {
 export function dependsOnZone(column: Computed, columns: readonly ColumnDefinition[]): boolean {
   const expression = column.generated?.expression.toLowerCase();
   if (expression === undefined) return false;
-  if (/\b(?:from_unixtime|unix_timestamp)\(/.test(expression) || column.type?.name === "timestamp") return true;
+  if (/\b(?:from_unixtime|unix_timestamp)\(|\bconvert_tz\(.*'system\\?'/s.test(expression) || column.type?.name === "timestamp")
+    return true;
   const others = columns.filter((other) => other !== column);
   const reading = expression.replaceAll(/`(?:[^`]|``)+`( is (?:not )?null\b)?/g, (name, test?: string) =>
     test === undefined ? name : "0",

@@ -37,6 +37,13 @@ test.each([
   expect(partitionRisks(parseCreateTable(sql, { flavor: "mysql", schema: "d" }), null).map(({ code }) => code)).toEqual(expected);
 });
 
+test.each([
+  ["_utf8mb4'SYSTEM'", [26101]],
+  ["_utf8mb4'+08:00'", []],
+])("CONVERT_TZ from %s has the risks %j", (zone, expected) => {
+  expect(codes(`at DATETIME, g DATETIME AS (convert_tz(at, ${zone}, _utf8mb4'+00:00')) STORED`)).toEqual(expected);
+});
+
 test("a name counts without its quotes", () => {
   expect(codes("ts TIMESTAMP NULL, g DATE AS (date(ts)) STORED")).toEqual([26101]);
   expect(codes("date TIMESTAMP NULL, g DATE AS (date(d)) STORED")).toEqual([]);
