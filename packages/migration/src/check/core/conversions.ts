@@ -21,7 +21,7 @@ export interface Conversions {
   readonly arePortable: boolean;
   /** Whether 30 February becomes a date or NULL then depends on `sql_mode`. */
   readonly parsesDates: boolean;
-  /** It prints a computed decimal, converts a YEAR, searches text, or mixes kinds of time. Versions of MySQL differ in these. */
+  /** It prints a computed decimal, converts a YEAR, searches text, mixes kinds of time, or calls a rare function. Versions of MySQL may differ in these. */
   readonly dependsOnVersion: boolean;
   /** It compares text whose collation is a default of the server or the session, since no column or COLLATE gives one. */
   readonly comparesByDefault: boolean;
@@ -74,6 +74,15 @@ const signatures = new Map(
       ["unix_timestamp", ["integer", "moment"]],
     ] satisfies [string, Signature][]
   ).flatMap(([names, signature]) => names.split(" ").map((name): [string, Signature] => [name, signature])),
+);
+
+/** Other common functions that are alike in MySQL 8.0 and 9.7, apart from the uses that are picked out below. */
+const sameInMysqlSeries = new Set(
+  `addtime subtime timediff timestamp timestampdiff time time_to_sec sec_to_time last_day yearweek weekofyear to_seconds microsecond
+  bit_count sqrt greatest least conv format strcmp field elt repeat quote soundex to_base64 mid lpad rpad regexp_like regexp_replace
+  regexp_substr json_extract json_unquote json_value json_type json_keys json_length json_depth json_valid json_contains json_object`.split(
+    /\s+/,
+  ),
 );
 
 const withoutArguments: readonly (readonly [RegExp, Kind])[] = [
@@ -155,7 +164,7 @@ class Walk {
   #call(name: string, args: readonly Ast.Expression[]): Kind {
     if (numericCalls.test(name)) return this.#arithmetic(name, args);
     if (name === "isnull") return this.#operation("isNull", args);
-    if (name === "nullif") return this.#compare(args);
+    if (name === "nullif") return this.#nullIf(args);
     if (name === "coalesce" || name === "ifnull") return this.#common(this.#kinds(args));
     if (name === "if") {
       this.#operation("isTrue", args.slice(0, 1));
@@ -182,6 +191,7 @@ class Walk {
     }
     const constant = args.length === 0 ? withoutArguments.find(([names]) => names.test(name)) : undefined;
     if (constant !== undefined) return constant[1];
+    if (!sameInMysqlSeries.has(name) || (name === "json_object" && kinds.includes("time"))) this.dependsOnVersion = true;
     if (otherDateCalls.test(name) && kinds.includes("text")) this.parsesDates = true;
     this.#unknown();
     return /^json_|^regexp_|^(?:[lr]pad|mid|insert)$/.test(name) ? "text" : "other";
@@ -193,6 +203,15 @@ class Walk {
     for (const kind of kinds) this.#convert(kind, result);
     // Only MySQL keeps the sign of a remainder that is zero.
     return result === "float" && (name === "%" || name === "mod") ? this.#unknown() : result;
+  }
+
+  /** MySQL 8.0 rounds the fraction away if it is compared with text. */
+  #nullIf(args: readonly Ast.Expression[]): Kind {
+    const kind = this.#compare(args);
+    if (kind !== "fraction" || !this.#kinds(args).has("formatted")) return kind;
+    this.dependsOnVersion = true;
+    this.arePortable = false;
+    return kind;
   }
 
   #compare(args: readonly Ast.Expression[]): Kind {

@@ -17,7 +17,10 @@ import {
 } from "./dependencies.ts";
 
 /** These end in 2038, 2106 or 3001, depending on the server. */
-const unixTime = /\bfrom_unixtime\(|\bunix_timestamp\((?!\))/;
+function computesUnixTime(column: Computed): boolean {
+  const isTimestamp = column.type?.name === "timestamp" && /\binterval\b/i.test(codeOf(column));
+  return isTimestamp || /\bfrom_unixtime\(|\bunix_timestamp\((?!\))/.test(codeOf(column));
+}
 
 /** `column` is the target's. */
 export function generatedRisks(
@@ -40,7 +43,7 @@ export function generatedRisks(
   const isUnportable = !isPortable(column, target.columns);
   const differs = isTiDB ? isUnportable || printsChoice(column) : isOtherFamily && (isUnportable || comparesPadded(column, source));
   // A persisted one has the warning about its zone.
-  const hasOtherRange = (isOtherFamily || isTiDB) && !isPersisted(column, target) && unixTime.test(codeOf(column));
+  const hasOtherRange = (isOtherFamily || isTiDB) && !isPersisted(column, target) && computesUnixTime(column);
   if (differs || hasOtherRange || mapsCaseDifferently(column, source, target, isTiDB, isOtherFamily))
     risks.push(dmErrors.familyDependentColumn([name]));
   if ((isOtherFamily || isTiDB) && dependsOnCharset(column)) risks.push(dmErrors.charsetDependentColumn([name]));
@@ -65,7 +68,7 @@ export function versionRisks(
     const { dependsOnVersion, comparesByDefault } = conversionsOf(column, columns);
     // MySQL 8.0 keeps more digits of a quotient than 9.7.
     if (from.flavor === "mysql") return dependsOnVersion || codeOf(column).includes("/");
-    return comparesByDefault || changedInMariadb.test(codeOf(column)) || unixTime.test(codeOf(column));
+    return comparesByDefault || changedInMariadb.test(codeOf(column)) || computesUnixTime(column);
   };
   const isOtherCheck = (expression: string) => hasChanged(computed(expression));
   const writes = [

@@ -101,6 +101,7 @@ test.each([
   "INT AS (week(d, a))",
   "BIGINT AS (unix_timestamp(d))",
   "DATETIME AS (from_unixtime(a))",
+  "TIMESTAMP AS (d + interval 15 year)",
   "INT AS (extract(day_hour from d))",
 ])("the families convert the values of %s differently", (column) => {
   expect([codes(`${inputs}, g ${column}`), codes(`${inputs}, g ${column}`, false, true)]).toEqual([[], [26106]]);
@@ -184,6 +185,10 @@ test.each([
 
 test.each([
   ["TEXT AS (`t` + 0)", 1],
+  ["JSON AS (json_object(_utf8mb4'a', `t`))", 1],
+  ["JSON AS (json_object(_utf8mb4'a', `n`))", 0],
+  ["POLYGON AS (st_buffer(point(`n`, `n`), 1))", 1],
+  ["DATE AS (cast(nullif(cast(`d` as datetime(6)), _utf8mb4'1970-01-01') as date))", 1],
   ["DATE AS (`t` - interval 1 day)", 1],
   ["DATE AS (`t` + interval 1 day)", 0],
   ["TEXT AS (md5(`n` * `n`))", 1],
