@@ -157,6 +157,12 @@ test("CHAR keys that only MariaDB's 0900 collation tells apart stop the task", a
   await expect(dumpAndLoad(mariadb11, mysql8, sql)).rejects.toMatchObject({ code: 36105 });
 });
 
+test("the copy keeps the sign of a FLOAT's zero", async () => {
+  const copied = "CREATE TABLE t (id INT PRIMARY KEY, f FLOAT); INSERT t VALUES (1, ROUND(-0.4e0))";
+  await prepare(mysql8, mysql9, { copied, logged: "DO 0" });
+  expect(await mysql9.sql("SELECT CAST(f AS CHAR) f FROM d.t")).toEqual([{ f: "-0" }]);
+});
+
 test("zero dates in old rows do not stop an ALTER that MySQL ran without reading them", async () => {
   const copied = "SET sql_mode = ''; CREATE TABLE t (id INT NOT NULL, at DATETIME, g INT AS (1)); INSERT t (id, at) VALUES (1, 0)";
   await check(mysql8, mariadb10, {

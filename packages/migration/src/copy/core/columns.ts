@@ -136,7 +136,7 @@ function selected(column: ColumnDefinition, target: ColumnDefinition | undefined
   if (type.name === "timestamp" && isInAnyZone) return utcValue(nameOf(name));
   if (type.name === "year" && type.length === 2) return `YEAR(${nameOf(name)})`;
   const hidesDigits = type.name === "double" && type.decimals !== undefined && familyOf(target) === "float";
-  return type.name === "float" || hidesDigits ? `${nameOf(name)} + 0e0` : nameOf(name);
+  return type.name === "float" || hidesDigits ? `${nameOf(name)} * 1e0` : nameOf(name);
 }
 
 const familyOf = (column: ColumnDefinition | undefined): string => (column === undefined ? "" : typeFacts[column.type.name].family);

@@ -93,7 +93,7 @@ describe("columns", () => {
     );
     const there = table("`a` int(11), `b` float, `c` varchar(9) CHARACTER SET utf8mb4, `d` int(11), `e` bit(9), `x` text");
     expect(copyColumns(source, there, ["x"])).toEqual({
-      select: "`a`, `b` + 0e0, `c`, `d`, `e`",
+      select: "`a`, `b` * 1e0, `c`, `d`, `e`",
       insert: "`a`,`b`,`c`,`d`,`e`,`x`",
       fields: source.columns,
       encoded: [
