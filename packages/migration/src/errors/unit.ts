@@ -413,7 +413,7 @@ export const unitErrors = {
   valueNotInMysql: syncUnit(
     36159,
     (table: string, column: string) =>
-      `column ${column} of ${table} has a value that the target would cut: text that is invalid in its charset, a TIME beyond 838:59:59, a TIMESTAMP in the first second of 1970, a date such as 30 February, or a vector with other dimensions than its column or a length above 1.8e19`,
+      `column ${column} of ${table} has a value that the target would cut: text that is invalid in its charset, a TIME beyond 838:59:59, a TIMESTAMP in the first second of 1970, a date such as 30 February, or a vector with other dimensions than its column or a magnitude above 1.8e19`,
     "Please change the target's column to a type that holds it (BLOB, VARCHAR or DATETIME), or correct the value in the source and copy again.",
     { scope: "downstream" },
   ),
