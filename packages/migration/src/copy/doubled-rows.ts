@@ -9,7 +9,7 @@ import { hasRowsWithoutTransactions } from "./core/row-rules.ts";
 import { insertedRows, SqlSplitter, withoutLeadingComments } from "./core/split-sql.ts";
 import { statementBytesMax } from "./dump-contents.ts";
 import type { DumpFolder } from "./dump-folder.ts";
-import { targetName } from "./structures.ts";
+import { countTargetRows } from "./structures.ts";
 
 /** `there` is the target's table. */
 export const mayDoubleRows = (there: TableDefinition, flavor: ServerFlavor): boolean =>
@@ -22,8 +22,7 @@ export async function warnOfDoubledRows(
   accountsFor: (count: number) => Promise<boolean>,
   signal: AbortSignal,
 ): Promise<void> {
-  const { rows } = await run.target.query(`SELECT COUNT(*) FROM ${targetName(route)}`, signal);
-  if (await accountsFor(Number(rows[0]?.[0]))) return;
+  if (await accountsFor(await countTargetRows(run.target, route, signal))) return;
   const name = quoteTable(route.schema, route.table);
   await storeWarning(run, `${name} doubled`, dmErrors.surplusRows([name]), signal);
 }

@@ -6,15 +6,14 @@ import type { CodedError } from "@skein/base";
 import { findColumn, isIntegerType, quoteTable, type TableDefinition } from "@skein/mysql";
 import { dmErrors } from "../errors.ts";
 import { type CopyRun, type CopyTable, isMerged } from "./copy-run.ts";
-import { targetName } from "./structures.ts";
+import { countTargetRows } from "./structures.ts";
 
 /** Null if the target has as many rows as were read, or if its count proves nothing. */
 export async function overwrittenRows(run: CopyRun, table: CopyTable, signal: AbortSignal): Promise<CodedError | null> {
   const { kind, readIn, place, route, rows: read } = table;
   if (kind !== "table" || readIn === null || read < 2 || place === undefined || !mayCollide(place.definition)) return null;
   if (await isMerged(run, table, signal)) return null;
-  const { rows } = await run.target.query(`SELECT COUNT(*) FROM ${targetName(route)}`, signal);
-  const count = Number(rows[0]?.[0]);
+  const count = await countTargetRows(run.target, route, signal);
   const found = `those that a unique key took for duplicates: ${read} rows were read, and the target has ${count}`;
   return count < read ? dmErrors.copiedRowsDiffer([quoteTable(table.schema, table.table), read - count, found]) : null;
 }

@@ -296,6 +296,11 @@ export async function linkForeignKeys(target: Target, source: TableDefinition, r
   await runOwnAlter(target, found.definition, alter, { signal });
 }
 
+export async function countTargetRows(target: Target, route: Route, signal: AbortSignal): Promise<number> {
+  const { rows } = await target.query(`SELECT COUNT(*) FROM ${targetName(route)}`, signal);
+  return Number(rows[0]?.[0]);
+}
+
 /** A duplicate that the table's stricter key explains becomes 36105. */
 export function explainDuplicate(error: unknown, place: TargetTablePlace): unknown {
   const refusal = place.hasStricterKey && !dmErrors.shardKeysCollide.is(error) ? duplicateIn(error) : null;
