@@ -174,10 +174,7 @@ class Walk {
     const [first = "null", second = "null"] = kinds;
     if (mixesTimes(name, kinds) || isChangedTextCall(name, args) || extractsDayAndTime(name, args)) this.dependsOnVersion = true;
     if (isUnportableCall(name, args)) this.#unknown();
-    if (hasDisputedEdge(name, args)) {
-      this.dependsOnVersion = true;
-      this.#unknown();
-    }
+    if (hasDisputedEdge(name, args)) this.#differsEverywhere();
     if (name === "date_add" || name === "date_sub") {
       this.#convert(first, "moment");
       const unit = args[2];
@@ -207,15 +204,13 @@ class Walk {
 
   /** MySQL 8.0 rounds the fraction away if it is compared with text. */
   #nullIf(args: readonly Ast.Expression[]): Kind {
-    const kind = this.#compare(args);
-    if (kind !== "fraction" || !this.#kinds(args).has("formatted")) return kind;
-    this.dependsOnVersion = true;
-    this.arePortable = false;
+    const kinds = this.#kinds(args);
+    const kind = this.#compare(args, kinds);
+    if (kind === "fraction" && kinds.has("formatted")) this.#differsEverywhere();
     return kind;
   }
 
-  #compare(args: readonly Ast.Expression[]): Kind {
-    const kinds = this.#kinds(args);
+  #compare(args: readonly Ast.Expression[], kinds = this.#kinds(args)): Kind {
     this.#checkCollation(args, kinds);
     return this.#common(kinds);
   }
@@ -265,6 +260,12 @@ class Walk {
     if (moments.includes(to) && !moments.includes(from) && !/^(?:time|year|other)$/.test(from)) this.parsesDates = true;
     const convertsYear = (from === "year" && moments.includes(to)) || (to === "year" && moments.includes(from));
     if ((from === "computed" && to === "text") || convertsYear) this.dependsOnVersion = true;
+  }
+
+  /** Between families, and between series of MySQL. */
+  #differsEverywhere(): void {
+    this.arePortable = false;
+    this.dependsOnVersion = true;
   }
 
   #unknown(): Kind {
