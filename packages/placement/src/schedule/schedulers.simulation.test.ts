@@ -1,5 +1,6 @@
 /** Each scheduler reaches its goal on model stores and leaves everything else alone. */
-import { Simulation } from "@skein/sim";
+import { compareBytes, hexOfKey } from "@skein/base";
+import { Simulation, seeds } from "@skein/sim";
 import { afterEach, expect, test } from "vitest";
 import { scatterRegions, splitAt } from "./actions.ts";
 import { addAdminOperator } from "./admin-operators.ts";
@@ -13,6 +14,7 @@ import { withStore } from "./core/schedulers/store-ranges.ts";
 import { addScheduler, loadSchedulers, pauseScheduler, removeScheduler, removeStore } from "./scheduler-admin.ts";
 import type { SchedulingState } from "./state.ts";
 import { type ModelCluster, type ModelOptions, startModel } from "./testing/model-cluster.ts";
+import { control } from "./testing/model-control.ts";
 
 const key = (index: number) => `k${String(index).padStart(5, "0")}`;
 const bytes = (text: string) => new TextEncoder().encode(text);
@@ -96,6 +98,47 @@ test("scatter-range balances within its range", async () => {
   await sim.pass(60_000);
   for (const id of [1, 2, 3]) expect(leaders(id)).toBeGreaterThan(10);
 });
+
+const keyFormats = {
+  hex: hexOfKey,
+  encode: (bound: Uint8Array) => hexOfKey(bound).replaceAll(/../g, "\\x$&"),
+};
+
+test.each(seeds({ fixed: 6, fresh: 2 }))(
+  "scatter-range from pd-ctl moves the regions between its binary keys only, seed %i",
+  async (seed) => {
+    const sim = new Simulation({ seed });
+    const random = sim.random.fork("keys");
+    model = await startModel(sim, { schedule: { storeLimit: unlimited } });
+    for (const id of [1, 2, 3, 4]) model.addStore(id);
+    await sim.run({ until: () => model.scheduling.state?.isRunning === true });
+    const state = model.scheduling.state as SchedulingState;
+    // Then every move is that of the scheduler under test.
+    for (const name of state.schedulers.keys()) await sim.complete(removeScheduler(state, name));
+    // Keys of tables are not text, and may hold the bytes that mean something in a query.
+    const inner = Array.from({ length: 59 }, () => Uint8Array.of(0x74, random.pick([...bytes("%+ &"), 0, 0x80, 0xff]), ...random.bytes(6)));
+    const bounds = [bytes(""), ...inner.sort(compareBytes), bytes("")];
+    const boundAt = (index: number) => bounds[index] as Uint8Array;
+    const ids = bounds.slice(1).map((end, index) => model.addRegion(boundAt(index), end, [1, 2, 3], 96));
+    const first = random.between(1, 25);
+    const end = first + random.between(25, 34);
+    const format = random.pick(["hex", "hex", "encode"] as const);
+    const range = [boundAt(first), boundAt(end)].map(keyFormats[format]);
+    await sim.complete(control(model, ["scheduler", "add", "scatter-range", `--format=${format}`, ...range, "table"]));
+    await sim.pass(60_000);
+    const moved = ids.filter((id) => {
+      const { meta, leaderPeerId } = model.regions.get(id) ?? expect.unreachable();
+      return meta.epoch.confVer > 1 || leaderPeerId !== meta.peers[0]?.id;
+    });
+    const inside = ids.slice(first, end);
+    expect(
+      moved.filter((id) => !inside.includes(id)),
+      "regions that moved outside the range",
+    ).toEqual([]);
+    // A fair share is three quarters of the range.
+    expect(model.storeView(4).regionCount, "replicas on the store that was empty").toBeGreaterThan(inside.length / 2);
+  },
+);
 
 test("scatter spreads a table's regions over stores, including their leaders", async () => {
   const { sim, state } = await start(6, 30, { schedule: { regionScheduleLimit: 0, leaderScheduleLimit: 0 } });

@@ -171,6 +171,30 @@ test("small neighbours merge once the interval is over, and not what is hot or o
   expect(model.done.merges).toBe(15);
 });
 
+test.each(seeds({ fixed: 3, fresh: 1 }))("only small regions are merged away while leaders change, seed %i", async (seed) => {
+  const sim = new Simulation({ seed });
+  const random = sim.random.fork("events");
+  const cluster = await startModel(sim, { schedule: { storeLimit: unlimited, splitMergeIntervalMs: 10_000 } });
+  model = cluster;
+  const stores = [1, 2, 3];
+  for (const id of stores) cluster.addStore(id);
+  fill(cluster, 24, stores, 96);
+  const ids = [...cluster.regions.keys()];
+  const big = ids.filter(() => random.chance(0.7));
+  // All the small ones together stay under max-merge-region-size.
+  for (const id of ids) cluster.setSize(id, big.includes(id) ? random.between(60, 120) : random.between(1, 2));
+  // Leaders change by election when a store dies, and by transfer when it is back.
+  for (let restart = 0; restart < 4; restart++) {
+    await sim.pass(random.between(10_000, 60_000));
+    const id = random.pick(stores);
+    cluster.kill(id);
+    await sim.pass(random.between(5000, 30_000));
+    cluster.revive(id);
+  }
+  await rest(sim, cluster);
+  expect([...cluster.regions.keys()], "the regions that are left are the big ones").toEqual(big);
+});
+
 test("unmeasured regions are balanced by count", async () => {
   const sim = new Simulation({ seed: 2 });
   model = await startModel(sim, { schedule: { storeLimit: unlimited, mergeScheduleLimit: 0 } });

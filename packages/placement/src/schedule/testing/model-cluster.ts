@@ -1,6 +1,7 @@
 /**
  * Stores and regions that do what the placement driver asks, under virtual time: the driver's part is the real one (live cluster,
  * scheduling loop), the stores are a model. Each action takes a while; learners get a snapshot first; leaders die with their stores.
+ * A new leader reports size 0 until it has measured its region.
  *
  * Held after every change: a region that had a quorum of live voters keeps one; a configuration never changes by two voters outside of a
  * joint state; no store has two peers of a region.
@@ -8,6 +9,7 @@
 import { type Random, silentLogger, type World } from "@skein/base";
 import type { Simulation } from "@skein/sim";
 import { LiveCluster } from "../../cluster/live-cluster.ts";
+import { isSameKey } from "../../core/keys.ts";
 import type { Label, Peer, RegionId, RegionMeta, RegionView, StoreId, StoreStats, StoreView } from "../../core/model.ts";
 import type { RegionAction } from "../../core/region-action.ts";
 import { regionView, storeMeta, storeStats } from "../../core/testing/views.ts";
@@ -18,6 +20,10 @@ import { createScheduling, type PolicySource, type Scheduling } from "../schedul
 
 const mib = 1024 ** 2;
 const gib = 1024 ** 3;
+/** The interval at which a store measures the regions that it leads. */
+const measureMsMax = 10_000;
+
+type Key = string | Uint8Array;
 
 interface ModelStore {
   readonly id: StoreId;
@@ -33,6 +39,8 @@ interface ModelRegion {
   leaderPeerId: number;
   term: number;
   size: number;
+  /** From when its leader knows the size. */
+  measuredAtMs: number;
   /** Peers that have not caught up. */
   readonly pending: Set<number>;
   /** Since when a peer's store has been silent. */
@@ -57,7 +65,7 @@ export interface ModelCluster {
   /** Counts of the actions that stores have executed. */
   readonly done: { moves: number; transfers: number; splits: number; merges: number };
   addStore(id: StoreId, labels?: readonly Label[], capacityGib?: number): void;
-  addRegion(startKey: string, endKey: string, stores: readonly StoreId[], size: number, leader?: StoreId): RegionId;
+  addRegion(startKey: Key, endKey: Key, stores: readonly StoreId[], size: number, leader?: StoreId): RegionId;
   setSize(id: RegionId, size: number): void;
   setWrites(id: RegionId, bytesEachInterval: number): void;
   /** From its next heartbeat on. */
@@ -150,7 +158,7 @@ class Model implements ModelCluster {
     this.#storeHeartbeats();
   }
 
-  addRegion(startKey: string, endKey: string, stores: readonly StoreId[], size: number, leader = stores[0] as StoreId): RegionId {
+  addRegion(startKey: Key, endKey: Key, stores: readonly StoreId[], size: number, leader = stores[0] as StoreId): RegionId {
     const id = this.#nextId++;
     const peers = stores.map((storeId): Peer => ({ id: this.#nextId++, storeId, role: "voter", isWitness: false }));
     const region: ModelRegion = {
@@ -158,6 +166,7 @@ class Model implements ModelCluster {
       leaderPeerId: peers.find((peer) => peer.storeId === leader)?.id ?? 0,
       term: 6,
       size,
+      measuredAtMs: 0,
       pending: new Set(),
       silentSince: new Map(),
       isBusy: false,
@@ -249,9 +258,14 @@ class Model implements ModelCluster {
       (peer) => (peer.role === "voter" || peer.role === "incomingVoter") && this.#isAlive(peer.storeId) && !region.pending.has(peer.id),
     );
     if (candidates.length === 0) return;
-    region.leaderPeerId = this.#random.pick(candidates).id;
-    region.term += 1;
+    this.#lead(region, this.#random.pick(candidates));
     this.#heartbeat(region);
+  }
+
+  #lead(region: ModelRegion, peer: Peer): void {
+    region.leaderPeerId = peer.id;
+    region.term += 1;
+    region.measuredAtMs = this.#world.clock.nowMs() + this.#random.between(1, measureMsMax);
   }
 
   /** Both halves of a joint state need one. */
@@ -267,6 +281,7 @@ class Model implements ModelCluster {
   #view(region: ModelRegion): RegionView {
     const nowMs = this.#world.clock.nowMs();
     const peerOn = (storeId: StoreId) => region.meta.peers.find((peer) => peer.storeId === storeId)?.id;
+    const size = nowMs < region.measuredAtMs ? 0 : region.size;
     return regionView(region.meta, {
       leaderPeerId: region.leaderPeerId,
       term: region.term,
@@ -274,8 +289,8 @@ class Model implements ModelCluster {
         .filter(([storeId, sinceMs]) => peerOn(storeId) !== undefined && nowMs - sinceMs > 600_000)
         .map(([storeId, sinceMs]) => ({ peerId: peerOn(storeId) as number, downSeconds: Math.floor((nowMs - sinceMs) / 1000) })),
       pendingPeers: [...region.pending],
-      approximateSize: region.size,
-      approximateKeys: region.size * 10_000,
+      approximateSize: size,
+      approximateKeys: size * 10_000,
       bytesWritten: region.bytesWritten,
       keysWritten: region.bytesWritten / 100,
     });
@@ -352,8 +367,7 @@ class Model implements ModelCluster {
               !region.pending.has(peer.id),
           );
         if (target === undefined || target.id === region.leaderPeerId) return;
-        region.leaderPeerId = target.id;
-        region.term += 1;
+        this.#lead(region, target);
         this.done.transfers += 1;
         return;
       }
@@ -444,6 +458,7 @@ class Model implements ModelCluster {
         leaderPeerId: peers[lead]?.id ?? 0,
         term: region.term,
         size,
+        measuredAtMs: region.measuredAtMs,
         pending: new Set(),
         silentSince: new Map(region.silentSince),
         isBusy: false,
@@ -467,8 +482,8 @@ class Model implements ModelCluster {
         .sort()
         .join();
     if (places(source) !== places(target)) return;
-    const isLeft = source.meta.endKey.length > 0 && text(source.meta.endKey) === text(target.meta.startKey);
-    if (!isLeft && (target.meta.endKey.length === 0 || text(target.meta.endKey) !== text(source.meta.startKey)))
+    const isLeft = source.meta.endKey.length > 0 && isSameKey(source.meta.endKey, target.meta.startKey);
+    if (!isLeft && (target.meta.endKey.length === 0 || !isSameKey(target.meta.endKey, source.meta.startKey)))
       throw new Error("regions that are not neighbours were to merge");
     this.regions.delete(source.meta.id);
     target.meta = {
@@ -561,10 +576,6 @@ class Model implements ModelCluster {
   }
 }
 
-function key(text: string): Uint8Array {
-  return new TextEncoder().encode(text);
-}
-
-function text(bytes: Uint8Array): string {
-  return new TextDecoder().decode(bytes);
+function key(given: Key): Uint8Array {
+  return typeof given === "string" ? new TextEncoder().encode(given) : given;
 }
