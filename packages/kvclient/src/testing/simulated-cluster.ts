@@ -27,6 +27,8 @@ export type ClientDeath =
 export interface SimulatedClient {
   /** Resolves when its process has ended. */
   readonly death: Promise<void>;
+  /** The stores that this client cannot reach, while others can. */
+  readonly cutOff: Set<number>;
   begin(options?: TransactionOptions): Promise<KvTransaction>;
   snapshot(): Promise<RegionSnapshot>;
   raw(options?: RawOptions): RawClient;
@@ -82,13 +84,14 @@ export function createSimulatedCluster(simulation: Simulation, options: Simulate
 
   const client: SimulatedCluster["client"] = (dies) => {
     const { promise: death, resolve: die } = Promise.withResolvers<void>();
+    const cutOff = new Set<number>();
     let sent = 0;
     let isDead = false;
     const end = () => {
       isDead = true;
       die();
     };
-    const connectionTo = (store: (typeof stores)[number]) => {
+    const connectionTo = (store: (typeof stores)[number], storeId: number) => {
       const reset = () => new RpcError("unavailable", "the connection was reset");
       const command = async (kind: tikvpb.BatchRequest["kind"], value: object): Promise<unknown> => {
         if (isDead) return stuck();
@@ -96,7 +99,7 @@ export function createSimulatedCluster(simulation: Simulation, options: Simulate
         if (isLast) end();
         if (isLast && !dies.isDone) return stuck();
         await pause?.();
-        if (breaks?.() === true) throw reset();
+        if (cutOff.has(storeId) || breaks?.() === true) throw reset();
         const answer = store.command({ kind, value } as tikvpb.BatchRequest);
         // The store finishes what it has begun.
         const breaksNow = breaks?.() === true;
@@ -109,7 +112,7 @@ export function createSimulatedCluster(simulation: Simulation, options: Simulate
       };
       return { isHealthy: true, load: 0, command } as unknown as StoreConnection;
     };
-    const connections = () => new Map(stores.map((store, at) => [`store-${storeIds[at]}`, connectionTo(store)]));
+    const connections = () => new Map(stores.map((store, at) => [`store-${storeIds[at]}`, connectionTo(store, storeIds[at] as number)]));
     const mortal: World = {
       ...world,
       clock: { ...world.clock, sleep: async (ms, signal) => (await world.clock.sleep(ms, signal), isDead ? stuck() : undefined) },
@@ -126,6 +129,7 @@ export function createSimulatedCluster(simulation: Simulation, options: Simulate
     const tools: CommitTools = { world: mortal, pd, requests, resolver, lockCommits, closing: signal, background };
     return {
       death,
+      cutOff,
       begin: async (transaction = {}) => new KvTransaction(tools, await timestamp(), transaction),
       snapshot: async () => new RegionSnapshot(mortal, requests, resolver, await timestamp(), { signal }),
       raw: (raw = {}) => createRawClient(mortal, requestsOf("raw"), signal, raw),

@@ -1,5 +1,5 @@
 import { keyText } from "@skein/base";
-import { Simulation } from "@skein/sim";
+import { Simulation, seeds } from "@skein/sim";
 import { encodeKey } from "@skein/store/wire";
 import { expect, test } from "vitest";
 import { kvErrors } from "../errors.ts";
@@ -44,6 +44,41 @@ test("a reader does not roll back a large commit whose primary was slow to be wr
     return (await cluster.client().snapshot()).get(manyKeys.at(-1) as Buffer);
   };
   expect(await simulation.complete(Promise.all([write(), read()]))).toEqual([expect.any(BigInt), null]);
+});
+
+test.each(seeds({ fixed: 10, fresh: 3 }))("readers let a large commit live while it cannot reach its primary, seed %i", async (seed) => {
+  const simulation = new Simulation({ seed });
+  const random = simulation.random.fork("workload");
+  const { clock } = simulation.world("network");
+  const storeIds = [1, 2, 3];
+  using cluster = createSimulatedCluster(simulation, { regions: { storeIds }, pause: () => clock.sleep(random.between(1, 20)) });
+  // Large by its bytes: the locks live for 20 s, and the primary is written together with the other keys, not before them.
+  const keys = ["a", "b", "c", "d", "e", "f"].map((key) => Buffer.from(key));
+  const value = new Uint8Array(200_000);
+  const commit = { isOver: false };
+  const write = async () => {
+    const client = cluster.client();
+    const transaction = await client.begin({ asyncCommit: random.chance(0.5) });
+    for (const key of keys) transaction.put(key, value);
+    client.cutOff.add(cluster.regions.leaderOf(cluster.regions.regionOf(encodeKey(Buffer.from("a"))).id).storeId);
+    // With the pause before its next try, that is still less than the life of its locks.
+    clock.timer(random.between(1000, 17_000), () => client.cutOff.clear());
+    await transaction.commit().finally(() => (commit.isOver = true));
+  };
+  const countKeys = async () => (await (await cluster.client().snapshot()).batchGet(keys)).length;
+  const read = async () => {
+    while (!commit.isOver) {
+      await clock.sleep(random.below(4000));
+      expect([0, keys.length]).toContain(await countKeys());
+    }
+  };
+  const run = async () => {
+    await cluster.regions.split(["c", "e"].map((key) => encodeKey(Buffer.from(key))));
+    for (const [at, { id }] of cluster.regions.regions().entries()) await cluster.regions.transferLeader(id, storeIds[at] as number);
+    await Promise.all([write(), read(), read()]);
+    return countKeys();
+  };
+  expect(await simulation.complete(run())).toBe(keys.length);
 });
 
 test("a two-phase commit that loses its store while prewriting has certainly failed", async () => {
