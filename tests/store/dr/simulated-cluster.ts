@@ -1,16 +1,23 @@
 /** Real stores and the real placement driver under one seed, for the simulations of DR Auto-Sync and unsafe recovery. */
+import type { World } from "@skein/base";
 import { openMetastore } from "@skein/metastore";
 import type { Label, Loss } from "@skein/placement";
 import type { dr } from "@skein/placement/wire";
 import { expect, onTestFinished } from "vitest";
 import { storeMeta } from "../../../packages/placement/src/core/testing/views.ts";
+import type { Engine } from "../../../packages/store/src/engine/engine.ts";
 import { createPdLink } from "../../../packages/store/src/raftstore/pd-link.ts";
+import type { RaftStore } from "../../../packages/store/src/raftstore/raft-store.ts";
 import { type Machine, StoreCluster } from "../../../packages/store/src/raftstore/testing/cluster.ts";
+import type { ServerConfig } from "../../../packages/store/src/server/config.ts";
+import { createRegistration } from "../../../packages/store/src/server/registration.ts";
 import { SimulatedPd } from "./simulated-pd.ts";
 
-export interface SimulatedOptions extends Omit<ConstructorParameters<typeof StoreCluster>[0], "link" | "mutate"> {
+export interface SimulatedOptions extends Omit<ConstructorParameters<typeof StoreCluster>[0], "link" | "join" | "mutate"> {
   readonly pdConfig: string;
   readonly labelsOf?: (position: number) => readonly Label[];
+  /** Stores start as `tikv-server` does with this configuration: they claim their id, register, and keep the claim. */
+  readonly serverConfigOf?: (machine: Machine) => ServerConfig;
   /** Changes what stores are ordered, to show that the checks notice. */
   readonly mutate?: (order: dr.Order) => dr.Order;
 }
@@ -21,10 +28,35 @@ export const recoveryRoute = "admin/unsafe/remove-failed-stores";
 const space = async () => ({ capacity: 2 ** 40, available: 2 ** 39, usedSize: 2 ** 20 });
 
 /** Resolves when all stores have registered. The cluster ends with the test. */
-export async function startSimulated({ pdConfig, labelsOf = () => [], mutate = (order) => order, ...options }: SimulatedOptions) {
+export async function startSimulated({
+  pdConfig,
+  labelsOf = () => [],
+  serverConfigOf,
+  mutate = (order) => order,
+  ...options
+}: SimulatedOptions) {
   const metaOf = (machine: Machine, id: number) => storeMeta(id, { labels: labelsOf(cluster.machines.indexOf(machine)) });
+  const join = async (machine: Machine, world: World, engine: Engine, config: ServerConfig) => {
+    const pd = driver.client(machine, world);
+    const { signal } = new AbortController(); // a simulated life ends by a crash, which stops its timers
+    const registration = createRegistration(world, {
+      config,
+      engine,
+      pd,
+      patient: (ask) => ask(),
+      startTimeS: Math.floor(world.clock.nowMs() / 1000),
+      ports: () => ({ client: 0, status: 0 }),
+      signal,
+    });
+    await registration.claim(await pd.clusterId());
+    return async (store: RaftStore) => {
+      await registration.register(store.storeId);
+      cluster.quietly(registration.keep(store, (error) => cluster.failures.push(`${machine.name}: ${error.message}`), signal));
+    };
+  };
   const cluster: StoreCluster = new StoreCluster({
     ...options,
+    ...(serverConfigOf && { join: (machine, world, engine) => join(machine, world, engine, serverConfigOf(machine)) }),
     link: (machine, world) => {
       const link = createPdLink(driver.client(machine, world), { store: (id) => metaOf(machine, id), space });
       return { ...link, exchangeReplication: async (report) => mutate(await link.exchangeReplication(report)) };
@@ -37,7 +69,7 @@ export async function startSimulated({ pdConfig, labelsOf = () => [], mutate = (
   await sim.complete(driver.start());
   for (const machine of cluster.machines) {
     await cluster.boot(machine);
-    await sim.complete(driver.register(metaOf(machine, machine.storeId)));
+    if (serverConfigOf === undefined) await sim.complete(driver.register(metaOf(machine, machine.storeId)));
   }
   return {
     cluster,

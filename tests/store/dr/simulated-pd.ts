@@ -125,6 +125,7 @@ export class SimulatedPd {
       getRegionById: (id) => call((pd) => infoOf(pd.cluster.region(id))),
       getRegion: (key) => call((pd) => infoOf(pd.cluster.regionByKey(key))),
       getStore: (id) => call((pd) => pd.cluster.storeMeta(id)),
+      putStore: (store) => call(() => this.register(store)).then(() => null),
       askBatchSplit: ({ peers }, count) =>
         call(async (pd) => {
           const total = count * (1 + peers.length);

@@ -34,6 +34,8 @@ export interface ClusterConfig {
   readonly store?: Partial<RaftStoreConfig>;
   /** Connects one life of a store to another placement driver than the model. */
   readonly link?: (machine: Machine, world: World) => RaftStoreConfig["pd"];
+  /** What a server does before it opens its regions, and may refuse to start in. Resolves to what it does once they are open. */
+  readonly join?: (machine: Machine, world: World, engine: Engine) => Promise<(store: RaftStore) => Promise<void>>;
   /** Takes a rule out, to show that the checks notice. */
   readonly mutate?: { readonly world?: (world: World) => World; readonly engine?: (engine: Engine) => Engine };
 }
@@ -119,6 +121,7 @@ export class StoreCluster {
     const world = mutate?.world?.(plain) ?? plain;
     const opened = await BufferedEngine.open(machine.platter.open(), { layerBytes: 2048, lockBytesMax: 512 });
     const engine = mutate?.engine?.(opened) ?? opened;
+    const register = await this.#config.join?.(machine, world, engine);
     const transport = this.messages.transport((id) => (machine.storeId = id), isDead);
     const store = await createRaftStore(world, {
       engine,
@@ -135,6 +138,7 @@ export class StoreCluster {
       repairDamagedLog: this.repair,
       ...this.#config.store,
     });
+    await register?.(store);
     if (isDead()) return;
     machine.store = store;
     machine.storeId = store.storeId;
