@@ -68,6 +68,20 @@ test("a day that its month lacks can be the bound of a chunk", async () => {
   for (const source of [mysql8, mysql9]) await check(source, mariadb10, { copied, logged: "DO 0" });
 });
 
+test.each(["DATE", "DATETIME"])("a %s that its month lacks is found in a partitioned table", async (type) => {
+  const partitions = "PARTITION a VALUES LESS THAN (TO_DAYS('2020-06-01')), PARTITION b VALUES LESS THAN MAXVALUE";
+  const rows = "(1, '2021-02-29', 0), (2, '2021-04-31', 0), (3, '2021-02-30', 0), (4, '2021-03-31', 0)";
+  const keys = Object.entries({ both: ", PRIMARY KEY (id, day)", day: ", PRIMARY KEY (day)", none: "" });
+  const forEach = (sql: (table: string, key: string) => string) =>
+    ["SET sql_mode = 'ALLOW_INVALID_DATES'", ...keys.map(([name, key]) => sql(`by_${name}`, key))].join(";");
+  const copied = forEach(
+    (table, key) =>
+      `CREATE TABLE ${table} (id INT, day ${type}, v INT${key}) PARTITION BY RANGE (TO_DAYS(day)) (${partitions}); INSERT ${table} VALUES ${rows}`,
+  );
+  const logged = forEach((table) => `DELETE FROM ${table} WHERE id IN (1, 2); UPDATE ${table} SET id = 9, v = 1 WHERE id = 3`);
+  for (const target of [mariadb10, mariadb11, mysql9]) await check(mysql8, target, { copied, logged });
+});
+
 test("an sql_mode in the target's session changes no value", async () => {
   const logged = "SET sql_mode = 'ALLOW_INVALID_DATES'; INSERT t VALUES (1, '1980-00-00'), (2, '2020-02-30')";
   const config = await prepare(mariadb10, mariadb11, { copied: "CREATE TABLE t (id INT PRIMARY KEY, d DATE)", logged });

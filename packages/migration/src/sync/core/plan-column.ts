@@ -202,6 +202,22 @@ export function withExactJson(column: PlanColumn): PlanColumn {
   };
 }
 
+/**
+ * For a date of a partitioned table. A day such as 30 February has no number, so its row lies in the first partition, but a constant
+ * makes the server search the one for 2 March.
+ */
+export function withEveryPartition(column: PlanColumn): PlanColumn {
+  const comparable = (value: Value) =>
+    isImpossibleDay(value) ? `IF(RAND()<2,${column.comparable(value)},NULL)` : column.comparable(value);
+  return { ...column, comparable, matches: (value) => (isImpossibleDay(value) ? ` = ${comparable(value)}` : column.matches(value)) };
+}
+
+function isImpossibleDay(value: Value): boolean {
+  if (typeof value !== "string" || value.slice(8, 10) < "29") return false;
+  const [year = 0, month = 0, day = 0] = value.slice(0, 10).split("-").map(Number);
+  return month > 0 && new Date(Date.UTC(year, month - 1, day)).getUTCDate() !== day;
+}
+
 /** For a column of which the target cannot hold every value. `errorOf` returns null for those that it holds. */
 export function withRefusal(column: PlanColumn, errorOf: (value: ByteString) => Error | null): PlanColumn {
   const refuse = (value: Value) => {

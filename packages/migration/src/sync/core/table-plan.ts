@@ -24,7 +24,7 @@ import { shortTimestampMax, strictMode, takesSameValues, valuesNotHeld } from ".
 import { defaultValue } from "./column-defaults.ts";
 import { type ForeignKeyRole, takesPartInCascades } from "./foreign-key-roles.ts";
 import { foldOf, foldPart } from "./key-folds.ts";
-import { type PlanColumn, planColumn, withExactJson, withRefusal } from "./plan-column.ts";
+import { type PlanColumn, planColumn, withEveryPartition, withExactJson, withRefusal } from "./plan-column.ts";
 import { keyOf } from "./table-key.ts";
 import { takeWhile } from "./take-while.ts";
 
@@ -176,6 +176,7 @@ export function planTable(
     const { name } = planned;
     if (!hasLongTimestamps && column.type.name === "timestamp" && there?.type.name === "timestamp")
       planned = withRefusal(planned, (value) => (value > shortTimestampMax ? dmErrors.valueChanged([name, value]) : null));
+    if (target.partitioning !== undefined && column.type.name.startsWith("date")) planned = withEveryPartition(planned);
     const foreign = valuesNotHeld(column, there, dialect);
     if (foreign !== null)
       planned = withRefusal(planned, (value) =>
