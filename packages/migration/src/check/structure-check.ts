@@ -14,7 +14,7 @@ import { remoteRowsError } from "../target/remote-tables.ts";
 import { isSkeinServer } from "../target/skein-server.ts";
 import { createFilterRisks } from "./core/filter-risks.ts";
 import { foreignCheckpoints } from "./core/foreign-checkpoints.ts";
-import { type DeleteLink, deleteLinks, missedCascadeRisks } from "./core/missed-cascades.ts";
+import { type DeleteLink, deleteLinks, missedCascadeRisks, paddedCascadeRisks } from "./core/missed-cascades.ts";
 import type { CheckProblem } from "./core/report.ts";
 import { routeRisks } from "./core/route-risks.ts";
 import { rowFilterProblems } from "./core/row-filters.ts";
@@ -105,7 +105,10 @@ export async function structureProblems(
     const begun = continues ? await begunTables(source, target, signal) : null;
     for (const name of continues ? await otherSourcesTables(source, target, signal) : []) continued.add(name);
     const hasCascades = await logsCascades(connection, signal);
-    if (replicates && !hasCascades && targetLogsCascades) links.push(...deleteLinks(definitions));
+    if (replicates && !hasCascades && targetLogsCascades) {
+      links.push(...deleteLinks(definitions));
+      problems.push(...paddedCascadeRisks(definitions).map(warning));
+    }
     if (replicates && !hasCascades) problems.push(...(await switchedCheckRisks(connection, definitions, signal)).map(warning));
     if (replicates) problems.push(...(await outsideUnionRisks(source, signal)).map(warning));
     const selection = selectionOf(subtask);

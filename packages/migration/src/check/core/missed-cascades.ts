@@ -5,7 +5,7 @@
  */
 
 import type { CodedError } from "@skein/base";
-import { quoteIdentifier, quoteTable, type TableDefinition } from "@skein/mysql";
+import { findColumn, quoteIdentifier, quoteTable, type TableDefinition } from "@skein/mysql";
 import { dmErrors } from "../../errors.ts";
 import { type ForeignKeyLink, isCascading } from "../../sync/core/foreign-key-roles.ts";
 import { hasRowKey } from "./structure.ts";
@@ -33,6 +33,20 @@ export function missedCascadeRisks(links: readonly DeleteLink[]): CodedError[] {
   const others = tables.length > namedTablesMax ? ` and ${tables.length - namedTablesMax} more` : "";
   const named = tables.slice(0, namedTablesMax).join(", ") + others;
   return tables.length === 0 ? [] : [dmErrors.missedCascades([named, "skips some cascades of several levels"])];
+}
+
+/** InnoDB pads the CHAR's value to its length in bytes, and MySQL's own cascades to its length in characters. */
+export function paddedCascadeRisks(tables: readonly TableDefinition[]): CodedError[] {
+  const byName = new Map(tables.map((table) => [quoteTable(table.schema, table.name), table]));
+  const typeOf = (table: TableDefinition | undefined, column = "") => findColumn(table?.columns ?? [], column)?.type.name;
+  const isPadded = (table: TableDefinition) =>
+    table.foreignKeys.some(({ columns, referencedSchema, referencedTable, referencedColumns, onUpdate }) => {
+      const parent = byName.get(quoteTable(referencedSchema ?? table.schema, referencedTable));
+      const hasPair = columns.some((column, at) => typeOf(table, column) === "varchar" && typeOf(parent, referencedColumns[at]) === "char");
+      return hasPair && onUpdate?.toUpperCase() === "CASCADE";
+    });
+  const reason = "may pad a value differently when it cascades from a CHAR into a VARCHAR";
+  return tables.filter(isPadded).map(({ schema, name }) => dmErrors.missedCascades([quoteTable(schema, name), reason]));
 }
 
 /** InnoDB goes by their numbers, which is the same only if the parent lists its members in the same order. */
