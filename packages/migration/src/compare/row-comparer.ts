@@ -9,7 +9,7 @@ import { allOf, type Condition, hasKey, inRange, nextBoundsSql, someKeysSql } fr
 import { type Difference, keyFrom, normalized, parseRow, type RowKey, rowKey, sizeOf, type TextRow, targetSide } from "./core/rows.ts";
 import type { SampleWindow } from "./core/sample-window.ts";
 import { Buckets, Tally } from "./core/tally.ts";
-import type { Servers } from "./servers.ts";
+import type { Readers } from "./servers.ts";
 
 export interface Findings {
   readonly differences: readonly Difference[];
@@ -33,7 +33,9 @@ export interface ScanOptions {
 
 const usualLimits: CompareLimits = { rangeRowsMax: 20_000, heldBytesMax: 16 * 1024 * 1024 };
 const firstRangeRows = 500;
-const sampleRows = 20_000;
+export const sampleRows = 20_000;
+/** Without a suitable key there are no ranges. This many rows are read in about a second. */
+export const oneStatementRowsMax = 200_000;
 /** Rows cost more one by one than in ranges. */
 const sampleKeys = 2000;
 const sampleKeysPerLookup = 500;
@@ -48,12 +50,12 @@ interface Portion {
 type Visit = (image: string, packet: ByteString, origin: number) => void;
 
 export class RowComparer {
-  readonly #servers: Servers;
+  readonly #servers: Readers;
   readonly #limits: CompareLimits;
   /** Source rows compared so far. */
   rows = 0;
 
-  constructor(servers: Servers, limits = usualLimits) {
+  constructor(servers: Readers, limits = usualLimits) {
     this.#servers = servers;
     this.#limits = limits;
   }
@@ -218,7 +220,7 @@ function imageOf(table: ComparedTable, row: TextRow): string {
 
 /** By default, whether comparing all its rows costs no more than a sample. */
 export async function isSmall(
-  servers: Servers,
+  servers: Readers,
   { sources, target }: ComparedTable,
   signal: AbortSignal,
   rowsMax = sampleRows,

@@ -11,7 +11,7 @@ import { ChangeLog, isAtOrAfter, type LogMark } from "./change-log.ts";
 import { ChangeReader, Changes } from "./core/changes.ts";
 import type { ComparedTable, Side } from "./core/compared-table.ts";
 import type { Scope } from "./core/scope.ts";
-import type { Servers } from "./servers.ts";
+import type { Readers, Servers } from "./servers.ts";
 
 export interface RowCounts {
   readonly source: number;
@@ -66,13 +66,13 @@ async function countOnce(
 }
 
 /** Null if that takes too long. The target goes first, which spares the source a table that is too large. */
-export async function countBothSides(servers: Servers, table: ComparedTable, signal: AbortSignal): Promise<RowCounts | null> {
+export async function countBothSides(servers: Readers, table: ComparedTable, signal: AbortSignal): Promise<RowCounts | null> {
   const target = await rowsIn(servers, [table.target], signal);
   const source = target === null ? null : await rowsIn(servers, table.sources, signal);
   return source === null || target === null ? null : { source, target };
 }
 
-async function rowsIn(servers: Servers, sides: readonly Side[], signal: AbortSignal): Promise<number | null> {
+async function rowsIn(servers: Readers, sides: readonly Side[], signal: AbortSignal): Promise<number | null> {
   const select = `/*M! SET STATEMENT max_statement_time = ${countSecondsMax} FOR */ SELECT /*+ MAX_EXECUTION_TIME(${countSecondsMax * 1000}) */`;
   let count = 0;
   try {

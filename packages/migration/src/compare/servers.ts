@@ -1,6 +1,6 @@
 /** The connections of a comparison. */
-import type { World } from "@skein/base";
-import { createPool, type MysqlEndpoint, type Pool } from "@skein/mysql";
+import { Semaphore, type World } from "@skein/base";
+import { type Connection, createPool, type MysqlEndpoint, type Pool } from "@skein/mysql";
 import type { DbConfig } from "../config/subtask-config.ts";
 import { endpointOf } from "../endpoint.ts";
 import { lenientMode } from "../target/core/strictness.ts";
@@ -17,6 +17,12 @@ export interface Servers extends AsyncDisposable {
   readonly sources: readonly Server[];
   readonly target: Server;
   at(index: number): Server;
+}
+
+/** What reading rows needs of them. */
+export interface Readers {
+  readonly clock: World["clock"];
+  at(index: number): { readonly pool: Pick<Pool, "acquire" | "query"> };
 }
 
 export function createServers(world: World, sources: readonly DbConfig[], target: DbConfig, connectionsMax: number): Servers {
@@ -37,4 +43,18 @@ export function createServers(world: World, sources: readonly DbConfig[], target
       await Promise.all(all.map(({ pool }) => pool.closeAll()));
     },
   };
+}
+
+/** Reads the only source through this connection, such as that of a snapshot. It is in "bytes" mode and in UTC, and stays open. */
+export function withSourceConnection(servers: Readers, connection: Connection): Readers {
+  const turn = new Semaphore(1);
+  const acquire = async (signal?: AbortSignal) => {
+    const held = await turn.acquire(signal);
+    return { connection, [Symbol.dispose]: () => held[Symbol.dispose]() };
+  };
+  const query = async (sql: string, signal?: AbortSignal) => {
+    using _turn = await turn.acquire(signal);
+    return await connection.query(sql, signal);
+  };
+  return { clock: servers.clock, at: (index) => (index === 0 ? { pool: { acquire, query } } : servers.at(index)) };
 }

@@ -25,6 +25,7 @@ import { listWarnings } from "../target/row-warning-store.ts";
 import { openTarget, type Target } from "../target/target.ts";
 import { unreachableBlocker } from "../target/unreachable-blocker.ts";
 import type { Blocker, LoadStatus, Pace, TableProgress, Unit, UnitStatus } from "../unit.ts";
+import { computedRowWarnings } from "./computed-rows.ts";
 import { copyChunk, cutChunk } from "./copy-chunk.ts";
 import { type CopyRun, type CopyTable, move, saveWhole, type TableReading } from "./copy-run.ts";
 import { type CopyTableRow, createCopyStore, createCopyTables } from "./copy-store.ts";
@@ -33,6 +34,7 @@ import { etaSeconds, openTotal, RateMeter } from "./core/rate.ts";
 import { nextWork } from "./core/table-state.ts";
 import { momentWarnings, readStorage, type Storage } from "./one-moment.ts";
 import { createAdmission, readLandmark } from "./other-server.ts";
+import { doubtOverwrittenRows } from "./overwritten-rows.ts";
 import { PreparedStatements } from "./prepared-writer.ts";
 import { registerTables } from "./register-tables.ts";
 import { followRenamedParents } from "./renamed-parents.ts";
@@ -202,6 +204,7 @@ class CopyUnit implements Unit {
 
   async #copy(signal: AbortSignal): Promise<void> {
     const config = this.#config;
+    const startedMs = this.#world.clock.monotonicMs();
     const asked = argumentsOf(config);
     const threads = asked.threads ?? config.dumper.threads;
     const target = await this.#openTarget(threads, signal);
@@ -274,7 +277,8 @@ class CopyUnit implements Unit {
           await linkForeignKeys(target, definition, table.route, signal);
         }
         await warnOfGoneTables(run, signal);
-        const found = storage === null ? [] : await fullTaskWarnings(run, storage, present, await control.get(), signal);
+        if (storage === null) await doubtOverwrittenRows(run, signal);
+        const found = storage === null ? [] : await fullTaskWarnings(run, { storage, present, startedMs }, await control.get(), signal);
         this.#warnings = [...found, ...(await listWarnings(target, config, signal)).map(({ warning }) => warning)];
         return await saveWhole(run, this.#begin ?? end, end, this.#landmark);
       }
@@ -453,18 +457,18 @@ async function takesLocalFiles(target: Target, signal: AbortSignal): Promise<boo
 /** What replication would put right or report, if the task had any. */
 async function fullTaskWarnings(
   run: CopyRun,
-  storage: Storage,
-  present: readonly SourceTable[],
+  { storage, present, startedMs }: { readonly storage: Storage; readonly present: readonly SourceTable[]; readonly startedMs: number },
   source: Connection,
   signal: AbortSignal,
 ): Promise<CodedError[]> {
   const log = run.world.log.with({ component: "copy", task: run.config.name, source: run.config.sourceId });
   const copied: Shown[] = [];
-  for (const definition of run.tables.flatMap(({ row }) => row.definition ?? []))
-    copied.push(await sourceWork(() => showCopied(source, definition, signal), signal));
+  const definitions = run.tables.flatMap(({ row }) => row.definition ?? []);
+  for (const definition of definitions) copied.push(await sourceWork(() => showCopied(source, definition, signal), signal));
   return [
     ...(await sourceWork(() => momentWarnings(run, storage, present, source, signal), signal)),
     ...(await tableDifferences({ ...run, log }, copied, signal)),
     ...(await sourceWork(() => sampleWarnings(run, source, signal), signal)),
+    ...(await computedRowWarnings(run, definitions, startedMs, signal)),
   ];
 }

@@ -17,6 +17,7 @@ import { metaTable } from "../target/core/meta-tables.ts";
 import { listWarnings, type StoredWarning, storeWarning } from "../target/row-warning-store.ts";
 import { openTarget, type Target } from "../target/target.ts";
 import type { Pace, Unit, UnitStatus } from "../unit.ts";
+import { computedRowWarnings } from "./computed-rows.ts";
 import { claimPlans } from "./copy-plans.ts";
 import { createCopyStore, createCopyTables, saveAll } from "./copy-store.ts";
 import { chunkKey } from "./core/chunk-plan.ts";
@@ -195,6 +196,7 @@ class LoadUnit implements Unit {
   /** Returns false if it was stopped before the end. */
   async #loadDump(dump: LoadedDump, target: Target, signal: AbortSignal): Promise<boolean> {
     const config = this.#config;
+    const startedMs = this.#world.clock.monotonicMs();
     const checkpoint = this.#checkpoint;
     const { folder, sizes } = dump;
     const flavor = this.#flavor;
@@ -305,12 +307,15 @@ class LoadUnit implements Unit {
       // Other tools write the defaults that servers print.
       exactDefaults: isOwn ? floatDefaultsIn(text) : null,
     }));
+    const { router } = selectionOf(config);
+    const definitions = planned.map(({ definition }) => definition);
     if (this.#config.mode !== "load&sync")
       this.#differences = [
         ...omitted,
         ...(metadata === null ? [] : laterRowWarnings(metadata, tables.values())),
-        ...(await tableDifferences({ target, router: selectionOf(config).router, log: this.#log }, dumped, signal)),
+        ...(await tableDifferences({ target, router, log: this.#log }, dumped, signal)),
         ...(await dumpRisks({ config, target, flavor }, structures, signal)),
+        ...(await computedRowWarnings({ ...run, router }, definitions, startedMs, signal)),
       ];
     if (metadata !== null) await this.#saveWatermarks(target, metadata, tables, flavor);
     await saveDump(target, checkpoint, dump, "loaded");

@@ -1,8 +1,16 @@
+import { mkdtempDisposable } from "node:fs/promises";
+import { tmpdir } from "node:os";
+import { openConnection } from "@skein/mysql";
 import { type DatabaseServer, startMariadb, startMysql } from "@skein/servers";
-import { afterAll, beforeAll, expect, test } from "vitest";
-import { comparingRows } from "../sync/testing/history.ts";
+import { afterAll, beforeAll, expect, onTestFinished, test } from "vitest";
+import { endpointOf } from "../endpoint.ts";
+import { comparingRows, copyWith } from "../sync/testing/history.ts";
+import { comparedWarnings, start, synced } from "../sync/testing/running-unit.ts";
 import { testSubtask } from "../testing/subtask.ts";
+import { loadCopyState } from "./copy-store.ts";
 import { createCopyUnit } from "./copy-unit.ts";
+import { createDumpUnit } from "./dump-unit.ts";
+import { createLoadUnit } from "./load-unit.ts";
 import { everyType, never, world } from "./testing/fixture.ts";
 
 let source: DatabaseServer;
@@ -13,7 +21,8 @@ beforeAll(async () => {
 afterAll(() => Promise.all([source[Symbol.asyncDispose](), target[Symbol.asyncDispose]()]));
 
 async function fill(inSource: string, inTarget = "DO 0"): Promise<void> {
-  const empty = "DROP DATABASE IF EXISTS dm_meta; DROP DATABASE IF EXISTS d; CREATE DATABASE d CHARSET utf8mb4; USE d";
+  const drops = ["d", "dm_meta", "skein_mark"].map((schema) => `DROP DATABASE IF EXISTS ${schema};`).join("");
+  const empty = `${drops} CREATE DATABASE d CHARSET utf8mb4; USE d`;
   await source.sql(`${empty}; SET sql_mode = 'ALLOW_INVALID_DATES', time_zone = '+00:00'; ${inSource}`);
   await target.sql(`${empty}; ${inTarget}`);
 }
@@ -26,6 +35,8 @@ async function findings(config = comparingRows(testSubtask(source, target, { mod
   return (status.load.warnings ?? []).filter(({ code }) => code === 34035).map(({ detail }) => detail);
 }
 
+const valuesUpTo = (count: number) => Array.from({ length: count }, (_, id) => `(${id})`).join();
+
 const staleValue = `CREATE TABLE t (id INT PRIMARY KEY, a VARCHAR(9) COLLATE utf8mb4_general_ci, g INT AS (a = 'x') STORED);
   INSERT t (id, a) VALUES (1, 'X'); ALTER TABLE t MODIFY a VARCHAR(9) COLLATE utf8mb4_bin`;
 
@@ -35,9 +46,63 @@ test("a stored value that the target computes anew is reported, unless compariso
   expect(await findings(testSubtask(source, target, { mode: "full" }))).toEqual([]);
 });
 
+/** Only one row, beyond the first sample and below the highest keys, has a value that the target computes differently. */
+const largeStale = `CREATE TABLE t (id INT PRIMARY KEY, n INT DEFAULT 0, a VARCHAR(9) COLLATE utf8mb4_general_ci, g INT AS (a = 'x') STORED);
+  INSERT t (id) VALUES ${valuesUpTo(25_000)}; UPDATE t SET a = 'X' WHERE id = 21000; ALTER TABLE t MODIFY a VARCHAR(9) COLLATE utf8mb4_bin`;
+const staleRow = expect.stringContaining('(1 found), such as id="21000": different: g is "1" in the source and "0" in the target');
+
+test("a generated column is compared in every row although the source is busy", async () => {
+  await fill(largeStale);
+  const at = async (point: string) => {
+    if (point === "target:commit") await source.sql("UPDATE d.t SET n = n + 1, a = CONCAT(n) WHERE id < 3");
+  };
+  expect(await findings(undefined, { ...world, faults: { at } })).toEqual([staleRow]);
+});
+
+test("a load compares generated columns with the source", async () => {
+  await fill(largeStale);
+  await using folder = await mkdtempDisposable(`${tmpdir()}/skein-computed-`);
+  const usual = comparingRows(testSubtask(source, target, { mode: "dump" }));
+  const config = { ...usual, loader: { ...usual.loader, dir: `${folder.path}/dump` } };
+  await using dump = createDumpUnit(world, config);
+  await dump.run(never);
+  await source.sql("UPDATE d.t SET a = 'x' WHERE id = 1; DELETE FROM d.t WHERE id = 2");
+  await using load = createLoadUnit(world, { ...config, mode: "load" }, { worker: "w" });
+  await load.run(never);
+  expect(load.status()).toMatchObject({ load: { warnings: expect.arrayContaining([expect.objectContaining({ detail: staleRow })]) } });
+});
+
+/** The warnings about rows once replication has compared its tables. `between` runs in the source after the copy. */
+async function findingsOfAll(between = "DO 0"): Promise<string[]> {
+  const config = comparingRows(testSubtask(source, target, { mode: "all", meta: null }));
+  await copyWith(config);
+  await source.sql(between);
+  await using reader = await openConnection(world, endpointOf(config.to), { mode: "bytes" });
+  const running = start(config, "w", world, await loadCopyState(reader, config, "mysql"));
+  onTestFinished(running.kill);
+  await synced(running, config);
+  return (await comparedWarnings(running)).filter(({ code }) => code === 36173 || code === 36174).map(({ detail }) => detail);
+}
+
+test("replication begins by comparing a generated column in every row", async () => {
+  await fill(largeStale);
+  expect(await findingsOfAll()).toEqual([staleRow]);
+});
+
+test.each([
+  ["DO 0", [expect.stringContaining('(1 found), such as id="21000": missing in the target')]],
+  ["DELETE FROM d.t WHERE id = 21000", []],
+])("replication looks for the rows that a unique key has overwritten in the copy: %s", async (between, expected) => {
+  const create = "CREATE TABLE t (id INT PRIMARY KEY, u INT UNIQUE) CHARSET latin1";
+  await fill(`${create}; INSERT t (id) VALUES ${valuesUpTo(25_000)}; UPDATE t SET u = id WHERE id > 21000`, create);
+  // The target gets this row's value twice, as from a source that was filled with unique_checks = 0.
+  await target.sql("CREATE TRIGGER d.g BEFORE INSERT ON d.t FOR EACH ROW SET NEW.u = IF(NEW.id = 21000, 21001, NEW.u)");
+  expect(await findingsOfAll(between)).toEqual(expected);
+});
+
 test("the first and last rows of a large table are compared", async () => {
   const create = "CREATE TABLE t (id INT PRIMARY KEY, a INT DEFAULT 0)";
-  const rows = Array.from({ length: 25_000 }, (_, id) => `(${id})`).join();
+  const rows = valuesUpTo(25_000);
   await fill(
     `${create}; INSERT t (id) VALUES ${rows}`,
     `${create}; CREATE TRIGGER g BEFORE INSERT ON t FOR EACH ROW SET NEW.a = NEW.id IN (0, 24999)`,
@@ -47,7 +112,7 @@ test("the first and last rows of a large table are compared", async () => {
 
 test("rows that are missing in the middle of a large table are found by their count", async () => {
   const create = "CREATE TABLE t (id INT PRIMARY KEY)";
-  const rows = Array.from({ length: 50_000 }, (_, id) => `(${id})`).join();
+  const rows = valuesUpTo(50_000);
   await fill(
     `${create}; INSERT t VALUES ${rows}`,
     `${create}; CREATE TRIGGER g BEFORE INSERT ON t FOR EACH ROW SET NEW.id = NEW.id - (NEW.id = 30000)`,
@@ -67,6 +132,21 @@ test.each([
   const at = async (point: string) => {
     if (point === "target:commit" && (await target.sql("SELECT 1 FROM d.t")).length > 0) await source.sql("UPDATE d.t SET id = id + 10");
   };
+  expect(await findings(undefined, { ...world, faults: { at } })).toEqual(expected);
+});
+
+test.each([
+  ["UPDATE d.t SET a = a + 1", [expect.stringContaining('(1 found), such as id="2": different: a is "0" in the source and "7"')]],
+  // The name now leads to other rows, also in the snapshot.
+  ["RENAME TABLE d.t TO d.x, d.u TO d.t, d.x TO d.u", []],
+])("rows are compared in the snapshot, although the source goes on with %s", async (sql, expected) => {
+  const create = "CREATE TABLE t (id INT PRIMARY KEY, a INT DEFAULT 0)";
+  const trigger = "CREATE TRIGGER g BEFORE INSERT ON t FOR EACH ROW SET NEW.a = IF(NEW.id = 2, 7, NEW.a)";
+  await fill(
+    `${create}; CREATE TABLE u LIKE t; INSERT t (id) VALUES (1), (2); INSERT u (id) VALUES (3)`,
+    expected.length > 0 ? `${create}; ${trigger}` : create,
+  );
+  const at = async (point: string) => void (point === "copy:sample" && (await source.sql(sql)));
   expect(await findings(undefined, { ...world, faults: { at } })).toEqual(expected);
 });
 

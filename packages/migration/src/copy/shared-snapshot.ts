@@ -2,6 +2,7 @@
  * A source snapshot shared by several workers, each with its own connection. It cannot be reopened: losing a connection restarts all
  * unfinished tables.
  */
+import type { CodedError } from "@skein/base";
 import type { Connection, Position } from "@skein/mysql";
 import { dmErrors } from "../errors.ts";
 import { isStructureChange } from "../target/target-errors.ts";
@@ -13,6 +14,8 @@ export class SharedSnapshot {
   readonly position: Position;
   /** Whether the rows are exactly as of `position`, rather than some later point. */
   readonly isExact: boolean;
+  /** What samples in it have found, by the quoted name of the target's table; null if none were taken. */
+  differences: ReadonlyMap<string, CodedError> | null = null;
   readonly #free: Connection[];
   #failure: SourceFailure | null = null;
 

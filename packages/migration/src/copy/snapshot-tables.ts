@@ -19,6 +19,7 @@ import { outOfMoment, sharedSnapshots, snapshotGroups, type TableFacts } from ".
 import { isRead } from "./core/table-state.ts";
 import { countEndedMoves, NameChanges } from "./name-changes.ts";
 import { readDefinitions } from "./read-definitions.ts";
+import { sampleInSnapshot } from "./sampled-rows.ts";
 import { SharedSnapshot } from "./shared-snapshot.ts";
 import { openLocked, openSnapshot } from "./snapshot.ts";
 import { leanestRowImage, logsEveryCascade, openSource, type SourceDefinition } from "./source.ts";
@@ -153,6 +154,10 @@ export async function openSnapshots(
     }
     wake();
     while (!isStopping() && !tables.every(({ state }) => state.kind === "parked" || isRead(state))) await moved(signal);
+    // A lock would keep the source's writers waiting.
+    if (isLocked || run.config.mode !== "full" || run.config.syncer.compareRows === false) continue;
+    while (!isStopping() && !shared.isFree) await moved(signal);
+    if (!isStopping() && shared.failure === null) await sourceWork(() => sampleInSnapshot(run, shared, control, signal), signal);
   }
 }
 

@@ -32,8 +32,19 @@ export class RowDoubts {
   constructor(options: RowDoubtsOptions) {
     this.#options = options;
     this.#scope = scopeOfTask(options.config);
-    const copied = (options.copy?.tables ?? []).flatMap(({ schema, table }) => options.copy?.table(schema, table) ?? []);
-    this.#apart = new CopiedApart(copied.flatMap(({ definition, low }) => (definition === null ? [] : { definition, low })));
+    this.#apart = new CopiedApart(copiedTables(options.copy));
+  }
+
+  /** Call when replication first follows a copy. Its samples would take long to reach every row of a large table. */
+  compareCopied(isOtherVersion: boolean): void {
+    const { copy, altered, warnings } = this.#options;
+    for (const { definition } of copiedTables(copy)) {
+      const { schema, name, columns, indexes } = definition;
+      const route = this.#scope.route(schema, name);
+      const isInDoubt = warnings.get(comparedKey(quoteTable(route.schema, route.table))) !== null;
+      const isComputed = columns.some(({ generated }) => generated !== undefined && (generated.stored || isOtherVersion));
+      if (isInDoubt || isComputed) altered?.add([{ schema, name }], isInDoubt || indexes.some(({ kind }) => kind === "primary"));
+    }
   }
 
   /** For every event, whether it is applied or not. A cascade is right only if all its tables' copies have it, or none has. */
@@ -112,4 +123,9 @@ export class RowDoubts {
     const name = quoteTable(schema, table);
     this.#options.warnings.raise(`${name} ${reason}`, () => dmErrors.rowsInDoubt([name, reason]));
   }
+}
+
+function copiedTables(copy: CopyWatermarks | null) {
+  const copied = (copy?.tables ?? []).flatMap(({ schema, table }) => copy?.table(schema, table) ?? []);
+  return copied.flatMap(({ definition, low }) => (definition === null ? [] : { definition, low }));
 }

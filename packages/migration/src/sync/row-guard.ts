@@ -15,7 +15,7 @@ import { describeDifference } from "../compare/core/rows.ts";
 import { SampleWindow } from "../compare/core/sample-window.ts";
 import { type Scope, scopeOfTask } from "../compare/core/scope.ts";
 import { type Confirmed, LiveComparison, type LiveOptions } from "../compare/live-comparison.ts";
-import { isSmall } from "../compare/row-comparer.ts";
+import { isSmall, oneStatementRowsMax } from "../compare/row-comparer.ts";
 import { countRows, type RowCounts } from "../compare/row-counts.ts";
 import { createServers, type Servers } from "../compare/servers.ts";
 import { settle } from "../compare/task-comparison.ts";
@@ -72,8 +72,6 @@ const passPauseMsMin = 60_000;
 const passPauseMsMax = 86_400_000;
 /** Any statement may have copied a table of this size too quickly for its duration to tell. */
 const alteredRowsMax = 1_000_000;
-/** Without a suitable key there are no ranges. This many rows are read in about a second. */
-const oneStatementRowsMax = 200_000;
 const pollMs = 200;
 const appliedPollMs = 20;
 const retryMs = 5000;

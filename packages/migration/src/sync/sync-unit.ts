@@ -396,6 +396,7 @@ class Syncer implements SyncUnit {
     this.#reader = null;
     await shards?.enrol(tables, signal);
     const doubts = new RowDoubts({ config, warnings, altered, copy: placedCopy, tables });
+    if (stored.global === null) doubts.compareCopied(source.serverVersion !== target.serverVersion);
     const applier = new Applier({
       world,
       target,

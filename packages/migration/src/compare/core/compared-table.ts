@@ -93,6 +93,10 @@ export function bySourceKey(table: ComparedTable): ComparedTable | null {
   return sortsAsItCompares && isIndexOrder ? { ...table, order: table.key } : null;
 }
 
+export function isComputedByTarget({ target: { definition, columns } }: ComparedTable, at: number): boolean {
+  return definition.columns[columns[at]?.index ?? -1]?.generated !== undefined;
+}
+
 export const nameOf = ({ schema, name }: { readonly schema: string; readonly name: string }): string => quoteTable(schema, name);
 
 function comparedNames(source: TableFacts, target: TableFacts): string[] {

@@ -1,6 +1,6 @@
 /** Selected rows, their keys, and how both are shown. */
 import { type ByteString, decodeText, parseTextRow } from "@skein/mysql";
-import type { ComparedColumn, ComparedTable } from "./compared-table.ts";
+import { type ComparedColumn, type ComparedTable, isComputedByTarget } from "./compared-table.ts";
 
 export type TextRow = readonly (ByteString | null)[];
 
@@ -76,17 +76,22 @@ export function describeDifference(table: ComparedTable, difference: Difference)
   const naming = table.isKeyUnique ? table.key : [...table.columns.keys()];
   const head = `${naming.map((at) => `${table.columns[at]?.name}=${shown(row, at)}`).join(", ")}: ${kindOf(difference)}`;
   if (source === undefined || target === undefined) return copies === 1 ? head : `${head} (${copies} copies)`;
-  const { definition, columns } = table.target;
-  const differing = [...table.columns.entries()].filter(
-    ([at]) => normalized(table, at, row[at] ?? null) !== normalized(table, at, target.row[at] ?? null),
-  );
   // A repair of the other columns may correct the generated ones too.
-  const areGenerated = differing.every(([at]) => definition.columns[columns[at]?.index ?? -1]?.generated !== undefined);
-  const note = areGenerated ? ", which computes it, so a repair cannot set it" : "";
-  const changes = differing.map(
-    ([at, { name }]) => `${name} is ${shown(row, at)} in the source and ${shown(target.row, at)} in the target${note}`,
+  const note = isOnlyComputed(table, difference) ? ", which computes it, so a repair cannot set it" : "";
+  const changes = differingColumns(table, row, target.row).map(
+    (at) => `${table.columns[at]?.name} is ${shown(row, at)} in the source and ${shown(target.row, at)} in the target${note}`,
   );
   return `${head}: ${changes.join("; ") || "values inside a JSON document have different types"}`;
+}
+
+/** Both sides have the row, and it differs only in columns that the target computes. */
+export function isOnlyComputed(table: ComparedTable, { source: [source], target: [target] }: Difference): boolean {
+  const differing = source === undefined || target === undefined ? [] : differingColumns(table, source.row, target.row);
+  return differing.length > 0 && differing.every((at) => isComputedByTarget(table, at));
+}
+
+function differingColumns(table: ComparedTable, one: TextRow, other: TextRow): number[] {
+  return [...table.columns.keys()].filter((at) => normalized(table, at, one[at] ?? null) !== normalized(table, at, other[at] ?? null));
 }
 
 function readable({ charset }: ComparedColumn, value: ByteString | null, lengthMax: number): string | null {
