@@ -136,6 +136,15 @@ describe("regions", () => {
     expect(cluster.store(1)?.regionSize ?? 96).toBe(96);
   });
 
+  test("an unmeasured region keeps its number of keys too", () => {
+    const cluster = new LiveCluster(() => 0);
+    const keysAfter = (size: number, approximateKeys: number) => {
+      cluster.heartbeat({ ...region(1, "", "", { version: 1, size }), approximateKeys });
+      return cluster.region(1)?.approximateKeys;
+    };
+    expect([keysAfter(9, 300_000), keysAfter(0, 0), keysAfter(1, 0)]).toEqual([300_000, 300_000, 0]);
+  });
+
   test("two peers on one store are refused", () => {
     const cluster = new LiveCluster(() => 0);
     expect(() => cluster.heartbeat(region(1, "", "", { stores: [1, 1] }))).toThrow("two peers");

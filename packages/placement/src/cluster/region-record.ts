@@ -77,7 +77,7 @@ export function takeState(record: RegionRecord, view: RegionView): void {
   record.downPeers = view.downPeers.length === 0 ? noDownPeers : view.downPeers;
   record.pendingPeers = view.pendingPeers.length === 0 ? noPeerIds : view.pendingPeers;
   record.sizeMib = view.approximateSize || record.sizeMib || emptyRegionMib;
-  record.approximateKeys = view.approximateKeys;
+  if (view.approximateSize > 0 || view.approximateKeys > 0) record.approximateKeys = view.approximateKeys;
   record.bytesWritten = view.bytesWritten;
   record.bytesRead = view.bytesRead;
   record.keysWritten = view.keysWritten;
