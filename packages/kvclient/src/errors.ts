@@ -25,7 +25,9 @@ export const kvErrors = {
     scope: "internal",
     level: "low",
     message: (key: Uint8Array, startTs: bigint, conflictTs: bigint) =>
-      `another transaction (${conflictTs}) changed ${hex(key)} after this one (${startTs}) began`,
+      conflictTs === startTs
+        ? `this transaction (${startTs}) was rolled back at ${hex(key)} by another that met its locks`
+        : `another transaction (${conflictTs}) changed ${hex(key)} after this one (${startTs}) began`,
     workaround: "Retry the transaction.",
   }),
   alreadyExists: define({
