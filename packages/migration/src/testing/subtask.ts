@@ -3,11 +3,13 @@ import { Secret } from "@skein/base";
 import type { DatabaseServer } from "@skein/servers";
 import { type DbConfig, emptyTableFilter, type StartOptions, type SubtaskConfig } from "../config/subtask-config.ts";
 
-function dbConfig(server: DatabaseServer): DbConfig {
+type Login = Pick<DatabaseServer, "host" | "port" | "user" | "password" | "family">;
+
+function dbConfig(server: Login): DbConfig {
   return { host: server.host, port: server.port, user: server.user, password: new Secret(server.password), session: {}, tls: null };
 }
 
-export function testSubtask(source: DatabaseServer, target: DatabaseServer, change: Partial<SubtaskConfig> = {}): SubtaskConfig {
+export function testSubtask(source: Login, target: Login, change: Partial<SubtaskConfig> = {}): SubtaskConfig {
   return {
     name: "task",
     mode: "incremental",
