@@ -4,30 +4,20 @@
  * are in memory. At the end target equals source.
  */
 import { isCodedError, seededRandom, type World } from "@skein/base";
-import { type BinlogEvent, type MariadbGtidSet, type Position, parseCreateTable, type Row } from "@skein/mysql";
+import { type BinlogEvent, type MariadbGtidSet, type Position } from "@skein/mysql";
 import { repeatCommand, Simulation, seeds } from "@skein/sim";
 import { describe, expect, test } from "vitest";
 import { dmErrors } from "../errors.ts";
 import { createCheckpointStore } from "../target/checkpoint-store.ts";
-import { Applier } from "./applier.ts";
 import { LogOrder } from "./core/log-order.ts";
-import { Operators } from "./core/operators.ts";
-import { PositionGuard } from "./core/position-guard.ts";
-import { TablePlaces } from "./core/table-places.ts";
-import { TransactionOutline } from "./core/transaction-outline.ts";
-import { LogReader, type LogReaderOptions } from "./log-reader.ts";
-import { Structures } from "./structures.ts";
 import type { CopyWatermarks } from "./tables.ts";
-import { type MemoryLog, MemorySource } from "./testing/memory-source.ts";
-import { memoryTables } from "./testing/memory-tables.ts";
+import { replicate } from "./testing/memory-replication.ts";
+import { type MemoryLog, MemorySource, memoryDefinitions, rowTexts } from "./testing/memory-source.ts";
 import { type BrokenRule, type GateAnswer, MemoryServer, MemoryTarget } from "./testing/memory-target.ts";
 
 /** A safeguard to disable, to prove that the simulation notices. */
 type Rule = BrokenRule | "safeMode" | "tablePlaces" | "gtids" | "changesCounted" | "rollbacks" | "preparedWait" | "engines";
 
-const definitionOf = (sql: string) => parseCreateTable(sql, { flavor: "mariadb", schema: "s" });
-const keyed = "CREATE TABLE t (id INT NOT NULL, u INT, n INT, PRIMARY KEY (id), UNIQUE KEY (u))";
-const keyless = definitionOf("CREATE TABLE k (a INT, b INT)");
 const settle = () => new Promise<void>((resolve) => setImmediate(resolve));
 
 interface Worker {
@@ -47,30 +37,6 @@ function misread(event: BinlogEvent, rule: Rule): BinlogEvent {
     if (event.kind === "query" && event.role === "xa") return { ...event, role: "commit" };
   }
   return event;
-}
-
-/** Looks into the log that the source has now. */
-function historyOf(log: () => MemoryLog): LogReaderOptions["history"] {
-  const outlineOf = (events: readonly BinlogEvent[]) => {
-    const outline = new TransactionOutline();
-    for (const event of events) {
-      if (event.kind === "rows") outline.addRows();
-      else if (event.kind === "query" && event.role === "savepoint") outline.addSavepoint(event.sql);
-    }
-    return outline;
-  };
-  return {
-    endOf: async (start) => {
-      const events = log().transactions.find(([first]) => first?.startOffset === start.offset && first.end.file === start.file) ?? [];
-      const last = events.at(-1);
-      const isRolledBack = last?.kind === "query" && last.role === "rollback";
-      return { kind: isRolledBack ? "rolledBack" : last?.kind === "xaPrepare" ? "prepared" : "committed", outline: outlineOf(events) };
-    },
-    async *preparedRows(xid) {
-      const events = log().transactions.find((all) => all.some((event) => event.kind === "xaPrepare" && event.xid === xid)) ?? [];
-      for (const event of events) if (event.kind === "rows") yield { event, mayBeUndone: false };
-    },
-  };
 }
 
 /** Runs one seed; throws when the target differs or a frozen worker could write. */
@@ -100,7 +66,7 @@ async function runSeed(
   const world: World = { ...simulated, clock: { ...simulated.clock, afterTurn: (run) => void setImmediate(run) } };
   const server = new MemoryServer();
   const isMyisam = random.chance(0.3);
-  const definitions = [definitionOf(`${keyed} ENGINE = ${isMyisam && rule !== "engines" ? "MyISAM" : "InnoDB"}`), keyless];
+  const definitions = memoryDefinitions(isMyisam && rule !== "engines" ? "MyISAM" : "InnoDB");
   server.create("s.t", [["id"], ["u"]], !isMyisam);
   server.create("s.k", []);
 
@@ -146,6 +112,7 @@ async function runSeed(
     }
   }
 
+  const without = rule === "safeMode" || rule === "tablePlaces" || rule === "changesCounted" ? rule : undefined;
   const launch = (): Worker => {
     const gates: Worker["gates"] = [];
     const target = new MemoryTarget({
@@ -154,56 +121,7 @@ async function runSeed(
       broken: rule === "fence" || rule === "oneTransaction" ? rule : "none",
     });
     const worker: Worker = { target, gates, outcome: "running" };
-    const replicate = async () => {
-      await target.takeOver();
-      const store = createCheckpointStore(target, "mariadb", log().transactions[0]?.[0]?.end.file ?? "");
-      const checkpoint = await store.load();
-      const { global } = checkpoint;
-      const structures = new Structures(store, order, checkpoint);
-      const places = rule === "tablePlaces" ? new TablePlaces(order) : structures.places;
-      const start = global?.position ?? endAt(low);
-      const safeUntil = global === null || rule === "safeMode" ? null : order.leftBy(global, log().ends.at(-1) as Position);
-      const guard = new PositionGuard({ order, always: false, safeUntil, safeUntilSeconds: null });
-      const { signal } = new AbortController();
-      const applier = new Applier({
-        world,
-        target,
-        store,
-        order,
-        guard,
-        limits: { lanesMax: 4, statementRowsMax: 3, statementBytesMax: 1000, packetBytesMax: 100_000, laneRowsMin: 1, multipleRows: true },
-        batchChangesMax: isSplit ? 1 : random.between(4, 12),
-        batchBytesMax: 1_000_000,
-        flushIntervalMs: random.chance(0.5) ? 0 : 1_000_000,
-        start,
-        extraStatements: () => (random.chance(0.2) ? [structures.keepStatement(keyless, applier.applied)] : []),
-        placeStatement: ({ schema, table }, place) =>
-          structures.placeStatement(schema, table, rule === "changesCounted" ? { ...place, changes: place.rowsEvent } : place, keyless),
-        signal,
-      });
-      const reader = new LogReader({
-        log: world.log,
-        clock: world.clock,
-        open: () => events(start),
-        start,
-        order,
-        applier,
-        guard,
-        tables: memoryTables(target, order, copy, definitions),
-        places,
-        statements: {
-          handle: async () => {
-            throw new Error("this log has no statements");
-          },
-        },
-        operators: new Operators(),
-        history: historyOf(log),
-        progress: { events: 0, bytes: 0, rows: 0, transactions: 0, blocker: null, notePending: () => {} },
-        limits: { heldBytesMax: random.pick([0, 20, 1_000_000]), preparedBytesMax: random.pick([0, 1_000_000]) },
-      });
-      await reader.follow(signal);
-    };
-    replicate().then(
+    replicate({ world, random, target, order, copy, definitions, log, events, isSplit, without }).then(
       () => {
         worker.outcome = "done";
       },
@@ -254,11 +172,8 @@ async function runSeed(
   }
 
   const last = seenAt(source.length);
-  const texts = (rows: readonly Row[]) => rows.map((row) => row.map((value) => String(value ?? "NULL")).join()).sort();
-  const found = (name: string, columns: readonly string[]) =>
-    (server.tables.get(name)?.rows ?? []).map((row) => columns.map((column) => row[column]).join()).sort();
-  expect(found("s.t", ["id", "u", "n"])).toEqual(texts(last.t));
-  expect(found("s.k", ["a", "b"])).toEqual(texts(last.k));
+  expect(server.texts("s.t", ["id", "u", "n"])).toEqual(rowTexts(last.t));
+  expect(server.texts("s.k", ["a", "b"])).toEqual(rowTexts(last.k));
   const end = await createCheckpointStore(worker.target, "mariadb").load();
   expect(end.global?.position.gtidSet?.toString(), "an old worker wrote the checkpoint").toBe(endAt(source.length).gtidSet?.toString());
   return { deaths, failovers, fenced: frozen.reduce((sum, { target }) => sum + target.fencedCount, 0) };

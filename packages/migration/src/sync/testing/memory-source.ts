@@ -8,26 +8,28 @@ import {
   columnType,
   MariadbGtidSet,
   type Position,
+  parseCreateTable,
   type QueryEvent,
   type Row,
   type RowsEvent,
+  type TableDefinition,
   type TableMap,
 } from "@skein/mysql";
 
 export type Action = "insert" | "update" | "delete";
 
 /** `t` has a key and a unique column, `k` has neither. */
-export interface Change {
-  readonly table: "t" | "k";
+export interface Change<Table extends string = "t" | "k"> {
+  readonly table: Table;
   readonly action: Action;
   readonly rows: readonly Row[];
 }
 
-type Step = Change | { readonly sql: string };
+type Step<Table extends string = "t" | "k"> = Change<Table> | { readonly sql: string };
 type End = "commit" | "rollback" | { readonly prepare: string } | { readonly sql: string };
 
-interface LoggedTransaction {
-  readonly steps: readonly Step[];
+interface LoggedTransaction<Table extends string = "t" | "k"> {
+  readonly steps: readonly Step<Table>[];
   readonly end: End;
 }
 
@@ -45,6 +47,19 @@ export interface Contents {
 
 /** Rows events of the source in memory hold their rows as they are. */
 export type MemoryRowsEvent = RowsEvent & { readonly rows: readonly Row[] };
+
+/** Of `t`, in this engine, and of `k`. */
+export function memoryDefinitions(engine: string): TableDefinition[] {
+  return [
+    `CREATE TABLE t (id INT NOT NULL, u INT, n INT, PRIMARY KEY (id), UNIQUE KEY (u)) ENGINE = ${engine}`,
+    "CREATE TABLE k (a INT, b INT)",
+  ].map((sql) => parseCreateTable(sql, { flavor: "mariadb", schema: "s" }));
+}
+
+/** Sorted, each as `1,NULL,2`. */
+export function rowTexts(rows: readonly Row[]): string[] {
+  return rows.map((row) => row.map((value) => String(value ?? "NULL")).join()).sort();
+}
 
 export class MemorySource {
   readonly #random: Random;
@@ -199,15 +214,16 @@ const mapOf = (table: string, ...nullables: boolean[]): TableMap => ({
   primaryKey: null,
   fingerprint: table,
 });
-const maps = { t: mapOf("t", false, true, true), k: mapOf("k", true, true) };
+const keylessMap = mapOf("k", true, true);
 
+/** Every table but `k` has a key and two more numbers. */
 export class MemoryLog {
   /** By transaction. */
   readonly transactions: BinlogEvent[][] = [];
   /** The log's end after so many transactions. */
   readonly ends: Position[];
 
-  constructor(log: readonly LoggedTransaction[], { file, isSplit, isCompressed, random }: MemoryServerLog) {
+  constructor(log: readonly LoggedTransaction<string>[], { file, isSplit, isCompressed, random }: MemoryServerLog) {
     let offset = 4;
     const setAfter = (count: number) => (count === 0 ? new MariadbGtidSet() : new MariadbGtidSet().add(`0-1-${count}`));
     this.ends = [{ file, offset, gtidSet: setAfter(0) }];
@@ -228,8 +244,10 @@ export class MemoryLog {
           continue;
         }
         const { table, action, rows } = step;
+        const map = table === "k" ? keylessMap : mapOf(table, false, true, true);
+        const images = { rowBytes: Buffer.alloc(0), beforeColumns: null, afterColumns: null };
         for (const some of isSplit && action !== "update" ? rows.map((row) => [row]) : [rows])
-          add({ kind: "rows", table: maps[table], action, rows: some, rowBytes: Buffer.alloc(0), beforeColumns: null, afterColumns: null });
+          add({ kind: "rows", table: map, action, rows: some, foreignKeyChecks: true, ...images });
       }
       if (end === "commit") add({ kind: "xid", xid: 1n }, true);
       else if (end === "rollback") query("rollback", "ROLLBACK", true);

@@ -6,6 +6,7 @@ import { createEventFilter } from "../../filter/core/event-filter.ts";
 import { createRouter } from "../../filter/core/router.ts";
 import { createTableFilter } from "../../filter/core/table-filter.ts";
 import type { Target } from "../../target/target.ts";
+import { foreignKeyRoles } from "../core/foreign-key-roles.ts";
 import type { LogOrder } from "../core/log-order.ts";
 import type { LogReaderOptions } from "../log-reader.ts";
 import { type CopyWatermarks, type TableState, Tables } from "../tables.ts";
@@ -25,9 +26,19 @@ export function memoryTables(
   definitions: readonly TableDefinition[],
 ): LogReaderOptions["tables"] {
   const names = { caseSensitive: true, sourceId: target.sourceId };
+  const roles = foreignKeyRoles(
+    definitions.flatMap(({ name, foreignKeys }) =>
+      foreignKeys.map(({ referencedTable, onDelete = "", onUpdate = "" }) => ({
+        child: name,
+        parent: referencedTable,
+        onDelete,
+        onUpdate,
+      })),
+    ),
+  );
   const targets = new (class extends TargetDefinitions {
     override refresh = async (_schema: string, table: string) => definitions.find(({ name }) => name === table) ?? null;
-    override role = async () => "none" as const;
+    override role = async (_schema: string, table: string) => roles.get(table) ?? "none";
   })({ target, foldName: (name) => name });
   const tracker = createSchemaTracker({ flavor: "mariadb" });
   for (const { schema, charset, collation } of definitions) tracker.setSchema({ name: schema, charset, collation });

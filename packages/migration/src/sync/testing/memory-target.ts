@@ -1,5 +1,5 @@
 /**
- * A target in memory: unique keys, all-or-nothing transactions, the fence and the checkpoint table, driven by the statements that
+ * A target in memory: unique and foreign keys, all-or-nothing transactions, the fence and the checkpoint table, driven by the statements that
  * replication really sends. Each transaction waits at a gate, so that a test decides in which order they commit and which never do.
  */
 import { type Connection, type ExecuteResult, MysqlServerError, type ResultSet } from "@skein/mysql";
@@ -16,6 +16,17 @@ interface MemoryTable {
   rows: MemoryRow[];
 }
 
+export type ForeignKeyRule = "CASCADE" | "SET NULL";
+
+/** A column that refers to another table's `id`. */
+export interface MemoryForeignKey {
+  readonly child: string;
+  readonly column: string;
+  readonly parent: string;
+  readonly onDelete: ForeignKeyRule;
+  readonly onUpdate: ForeignKeyRule;
+}
+
 type ServerState = readonly { readonly table: MemoryTable; readonly rows: MemoryRow[] }[];
 
 /** Simulates a missing safeguard, to prove that the simulation notices. */
@@ -25,10 +36,20 @@ export class MemoryServer {
   readonly tables = new Map<string, MemoryTable>();
   /** By variable, the rows whose checksums its last statement added up. */
   readonly #sums = new Map<string, string>();
+  /** Deletes and updates follow them after `SET foreign_key_checks = 1`. Replication inserts without checks. */
+  readonly foreignKeys: MemoryForeignKey[] = [];
+  #checksKeys = false;
   epoch = 0;
 
   create(name: string, uniques: readonly (readonly string[])[], isTransactional = true): void {
     this.tables.set(name, { uniques, isTransactional, rows: [] });
+  }
+
+  /** Sorted, each as `1,NULL,2`. */
+  texts(name: string, columns: readonly string[]): string[] {
+    return this.#table(name)
+      .rows.map((row) => columns.map((column) => row[column]).join())
+      .sort();
   }
 
   /** All or nothing. */
@@ -48,10 +69,12 @@ export class MemoryServer {
 
   restore(state: ServerState): void {
     for (const { table, rows } of state) if (table.isTransactional) table.rows = rows;
+    this.#checksKeys = false;
   }
 
   /** Returns the affected rows, counted as a server does for a session that asks for matches. */
   execute(sql: string): number {
+    if (sql.startsWith("SET foreign_key_checks")) this.#checksKeys = sql.endsWith("1");
     if (sql.startsWith("SET ")) return 0;
     const put = /^(INSERT|REPLACE) INTO (\S+) (\([^)]*\)) VALUES (.*?)(?: ON DUPLICATE KEY UPDATE (.*))?$/s.exec(sql);
     if (put !== null) {
@@ -71,6 +94,7 @@ export class MemoryServer {
       const table = this.#table(removal[1] as string);
       const removed = new Set(this.#matches(table, removal[2] as string, removal[3]));
       table.rows = table.rows.filter((row) => !removed.has(row));
+      for (const row of removed) this.#cascade(table, row, null);
       return removed.size;
     }
     const update = /^UPDATE (\S+) SET (.*) WHERE (.*) LIMIT 1$/s.exec(sql);
@@ -79,8 +103,20 @@ export class MemoryServer {
     const at = table.rows.findIndex(condition(update[3] as string));
     if (at === -1) return 0;
     const changes = splitList(update[2] as string).map((part) => part.split("=") as [string, string]);
-    changeRow(table, at, Object.fromEntries(changes.map(([name, value]) => [bare(name), value])));
+    const before = table.rows[at] as MemoryRow;
+    changeRow(table, at, Object.fromEntries(changes.map(([name, value]) => [bare(name), value.trim()])));
+    this.#checkParents(table, before, table.rows[at] as MemoryRow);
+    this.#cascade(table, before, table.rows[at] as MemoryRow);
     return 1;
+  }
+
+  /** A plain SELECT of columns. Rows are in the order of their values. */
+  read(sql: string): ResultSet {
+    const [, list = "", name = "", where = ""] =
+      /^SELECT (.*) FROM (\S+) WHERE (.*?)(?: ORDER BY .*| LOCK IN .*| FOR UPDATE)?$/s.exec(sql) ?? [];
+    const columns = splitList(list).map((column) => /^CAST\((\w+)/.exec(column)?.[1] ?? column);
+    const rows = this.#matches(this.#table(name), where, undefined).map((row) => columns.map((column) => valueOf(row[column])));
+    return { columns: [], rows: rows.sort((a, b) => (a.join("\0") < b.join("\0") ? -1 : 1)) };
   }
 
   /** Answers the questions around a removal from a table without a key: its first matches, its copies of each row, and its sums. */
@@ -94,6 +130,29 @@ export class MemoryServer {
     if (limit !== undefined) return { columns: [], rows: matches };
     const groups = [...Map.groupBy(matches, (row) => row.join()).values()];
     return { columns: [], rows: groups.map((copies) => [...(copies[0] ?? []), String(copies.length)]) };
+  }
+
+  #checkParents(table: MemoryTable, before: MemoryRow, after: MemoryRow): void {
+    for (const { child, column, parent } of this.#checksKeys ? this.foreignKeys : []) {
+      const id = after[column];
+      if (this.#table(child) !== table || id === before[column] || id === "NULL") continue;
+      if (!this.#table(parent).rows.some((row) => row["id"] === id)) throw new MysqlServerError(1452, "23000", `${parent} has no ${id}`);
+    }
+  }
+
+  /** `after` is null for a delete. */
+  #cascade(table: MemoryTable, before: MemoryRow, after: MemoryRow | null): void {
+    if (!this.#checksKeys || before["id"] === after?.["id"]) return;
+    for (const { child, column, parent, onDelete, onUpdate } of this.foreignKeys) {
+      if (this.#table(parent) !== table) continue;
+      const children = this.#table(child);
+      const reached = children.rows.filter((row) => row[column] === before["id"]);
+      const id = (after === null ? onDelete : onUpdate) === "SET NULL" ? "NULL" : after?.["id"];
+      if (id === undefined) {
+        children.rows = children.rows.filter((row) => !reached.includes(row));
+        for (const row of reached) this.#cascade(children, row, null);
+      } else children.rows = children.rows.map((row) => (reached.includes(row) ? { ...row, [column]: id } : row));
+    }
   }
 
   #matches({ rows }: MemoryTable, where: string, limit: string | undefined): MemoryRow[] {
@@ -192,6 +251,8 @@ function condition(text: string): (row: MemoryRow) => boolean {
       return (row) => names.every((name) => row[name] !== "NULL") && lists.has(names.map((name) => row[name]).join());
     }
     if (part.endsWith(" IS NULL")) return (row) => row[bare(part.slice(0, -" IS NULL".length))] === "NULL";
+    const [, lower, bound] = /^(\w+) < (\d+)$/.exec(part) ?? [];
+    if (lower !== undefined) return (row) => Number(row[lower]) < Number(bound);
     const [name, value] = part.split(" = ");
     const column = bare(name as string);
     return (row) => value !== "NULL" && row[column] === value;
@@ -214,10 +275,6 @@ export interface MemoryTargetOptions {
 }
 
 const checkpointTable = "dm_meta.task_syncer_checkpoint";
-const checkpointColumns =
-  "cp_schema,cp_table,binlog_name,binlog_pos,binlog_gtid,exit_safe_binlog_name,exit_safe_binlog_pos,exit_safe_binlog_gtid,table_info,is_global".split(
-    ",",
-  );
 
 export class MemoryTarget implements Target {
   readonly serverVersion = "10.11.0-MariaDB";
@@ -258,13 +315,7 @@ export class MemoryTarget implements Target {
   }
 
   async query(sql: string): Promise<ResultSet> {
-    const isOne = sql.startsWith("SELECT binlog_name");
-    const columns = isOne ? ["binlog_name", "binlog_pos", "exit_safe_binlog_pos"] : checkpointColumns;
-    const wanted = isOne ? condition(/WHERE (.*?) LOCK/.exec(sql)?.[1] ?? "") : () => true;
-    const rows = (this.#options.server.tables.get(checkpointTable)?.rows ?? []).filter(wanted);
-    const name = (row: MemoryRow) => `${valueOf(row["cp_schema"])}\0${valueOf(row["cp_table"])}`;
-    rows.sort((a, b) => (name(a) < name(b) ? -1 : 1));
-    return { columns: [], rows: rows.map((row) => columns.map((column) => valueOf(row[column]))) };
+    return this.#options.server.read(sql);
   }
 
   async transaction(statements: readonly string[], options: TransactionOptions = {}): Promise<ExecuteResult[]> {

@@ -11,11 +11,20 @@ const lines = (rows: readonly Readonly<Record<string, string | null>>[]) =>
     .map((values) => values.join())
     .sort();
 
+const references = [
+  ["s.c", "s.t", "CASCADE"],
+  ["s.g", "s.c", "SET NULL"],
+] as const;
+
 describe("the target in memory", () => {
   targetContract(async () => {
     const server = new MemoryServer();
     server.create("s.t", [["id"], ["u"]]);
     server.create("s.k", []);
+    for (const [child, parent, rule] of references) {
+      server.create(child, [["id"]]);
+      server.foreignKeys.push({ child, column: "parent", parent, onDelete: rule, onUpdate: rule });
+    }
     let lostCount = 0;
     const gate = async () => ({ isUnknown: lostCount > 0 && lostCount-- > 0 });
     return {
@@ -37,6 +46,10 @@ describe("the target on MariaDB", () => {
 
   targetContract(async () => {
     await server.sql("CREATE DATABASE s; CREATE TABLE s.t (id INT PRIMARY KEY, u INT UNIQUE, n INT); CREATE TABLE s.k (a INT, b INT)");
+    for (const [child, parent, rule] of references) {
+      const key = `FOREIGN KEY (parent) REFERENCES ${parent} (id) ON DELETE ${rule} ON UPDATE ${rule}`;
+      await server.sql(`CREATE TABLE ${child} (id INT PRIMARY KEY, parent INT, ${key})`);
+    }
     let lostCount = 0;
     const connect: World["network"]["connect"] = async (options) => {
       const socket = await real.network.connect(options);

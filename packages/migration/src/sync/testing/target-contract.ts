@@ -5,12 +5,15 @@ import { createCheckpointStore } from "../../target/checkpoint-store.ts";
 import type { Target } from "../../target/target.ts";
 import { duplicateIn } from "../../target/target-errors.ts";
 
-/** A server with two empty tables: `s.t (id, u, n)`, whose keys are `id` and `u`, and `s.k (a, b)`, which has none. */
+/**
+ * A server with empty tables: `s.t (id, u, n)`, whose keys are `id` and `u`, and `s.k (a, b)`, which has none. `s.c (id, parent)` refers
+ * to `t` with CASCADE, and `s.g (id, parent)` to `c` with SET NULL.
+ */
 export interface TargetBench extends AsyncDisposable {
   /** Another worker's target, which has not taken over yet. */
   open(): Promise<Target>;
   /** Sorted, each as `1,NULL,2`. */
-  rows(table: "t" | "k"): Promise<string[]>;
+  rows(table: "t" | "k" | "c" | "g"): Promise<string[]>;
   /** The next COMMIT takes effect, but its answer is lost. */
   loseAnswer(): void;
 }
@@ -54,6 +57,19 @@ export function targetContract(open: () => Promise<TargetBench>): void {
       expect([results.map(({ affectedRows }) => affectedRows), heard], sql).toEqual([[count], count]);
       expect((await bench.rows("t")).join(" "), sql).toBe(rows);
     }
+  });
+
+  check("foreign keys cascade and refuse only while they are checked", async (target, bench) => {
+    const checked = (sql: string) => target.transaction(["SET foreign_key_checks = 1", sql, "SET foreign_key_checks = 0"]);
+    const children = async () => `${(await bench.rows("c")).join(" ")} / ${(await bench.rows("g")).join(" ")}`;
+    const putInto = (table: string) => `INSERT INTO s.${table} (id,parent) VALUES (1,1),(2,2),(3,3)`;
+    await target.transaction([putInto("g"), putInto("c"), put("(1,1,0),(2,2,0),(3,3,0)"), "DELETE FROM s.t WHERE id = 3"]);
+    expect(await children()).toBe("1,1 2,2 3,3 / 1,1 2,2 3,3");
+    await checked("DELETE FROM s.t WHERE id = 1");
+    await checked("UPDATE s.t SET id=7 WHERE id = 2 LIMIT 1");
+    await checked("UPDATE s.c SET id=8 WHERE id = 2 LIMIT 1");
+    await expect(checked("UPDATE s.c SET parent=9 WHERE id = 8 LIMIT 1")).rejects.toMatchObject({ cause: { errno: 1452 } });
+    expect(await children()).toBe("3,3 8,7 / 1,NULL 2,NULL 3,3");
   });
 
   check("a duplicate key undoes the whole transaction", async (target, bench) => {
