@@ -79,14 +79,15 @@ function shapeOf({ columns, indexes }: TableDefinition): Shape {
 }
 
 /** Returns the migrated tables that the source had at the checkpoint. */
-async function expectStoredStructures(target: Target, history: SchemaHistory, { ignoredSchema }: Wishes): Promise<string[]> {
+async function expectStoredStructures(target: Target, history: SchemaHistory, { ignoredSchema, guardedSchema }: Wishes): Promise<string[]> {
   const { global, tables } = await createCheckpointStore(target, "mariadb").load();
   const shapes = history.shapes[history.log.countAt(global?.position ?? history.log.start)] ?? [];
   const wanted = Object.fromEntries([...shapes].filter(([name]) => !name.startsWith(`${ignoredSchema}.`)));
-  // DROP DATABASE leaves the structures of tables that its worker has not met. A later table of that name must not get one of them.
-  const stored = tables.flatMap(({ schema, table, tableInfo }) =>
-    `${schema}.${table}` in wanted ? [[`${schema}.${table}`, tableInfo && shapeOf(parseTableInfo(tableInfo))]] : [],
-  );
+  // A table that a filter keeps in the target may keep its structure too.
+  const isKept = (name: string) => !(name in wanted) && history.expected.shapes.has(name) && name.startsWith(`${guardedSchema}.`);
+  const stored = tables
+    .filter(({ schema, table }) => !isKept(`${schema}.${table}`))
+    .map(({ schema, table, tableInfo }) => [`${schema}.${table}`, tableInfo && shapeOf(parseTableInfo(tableInfo))]);
   expect(Object.fromEntries(stored), "the stored structures are not the source's").toEqual(wanted);
   return Object.keys(wanted);
 }

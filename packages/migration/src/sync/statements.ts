@@ -92,7 +92,7 @@ export class Statements {
       case "tableDropped":
         return [structures.forgetStatement(change.before.schema, change.before.name)];
       case "schemaDropped":
-        return change.tables.map(({ schema, name }) => structures.forgetStatement(schema, name));
+        return structures.forgetSchemaStatements(change.name, change.tables);
       case "tableTruncated":
       case "schemaCreated":
       case "schemaAltered":

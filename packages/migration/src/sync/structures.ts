@@ -45,6 +45,12 @@ export class Structures {
     return this.#store.removeTableStatement(schema, table);
   }
 
+  /** `tracked` are only the tables that this run has met. */
+  forgetSchemaStatements(schema: string, tracked: readonly TableDefinition[]): string[] {
+    const tables = [...tracked, ...this.#saved.values()].flatMap((table) => (table?.schema === schema ? table.name : []));
+    return [...new Set(tables)].map((table) => this.forgetStatement(schema, table));
+  }
+
   /** Advances the table's checkpoint row to this position. */
   placeStatement(schema: string, table: string, place: TablePlace, definition: TableDefinition | undefined): string {
     this.places.note(keyOf(schema, table), place);

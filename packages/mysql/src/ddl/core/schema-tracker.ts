@@ -239,7 +239,8 @@ class Tracker implements SchemaTracker {
         return this.#alterDatabase(statement.name, statement.options, session);
       case "dropDatabase": {
         const known = this.#schemas.get(this.#key(statement.name));
-        if (known === undefined) return [];
+        // The caller may have stored tables of it that were never loaded.
+        if (known === undefined) return [{ kind: "schemaDropped", name: this.#stored(statement.name), tables: [] }];
         this.#schemas.delete(this.#key(statement.name));
         return [{ kind: "schemaDropped", name: known.definition.name, tables: [...known.tables.values()] }];
       }
