@@ -72,8 +72,8 @@ test("a load compares generated columns with the source", async () => {
   expect(load.status()).toMatchObject({ load: { warnings: expect.arrayContaining([expect.objectContaining({ detail: staleRow })]) } });
 });
 
-/** The warnings about rows once replication has compared its tables. `between` runs in the source after the copy. */
-async function findingsOfAll(between = "DO 0"): Promise<string[]> {
+/** The warnings about rows once replication has compared its tables. The source runs `between` after the copy, and `meanwhile` until then. */
+async function findingsOfAll(between = "DO 0", meanwhile?: string): Promise<string[]> {
   const config = comparingRows(testSubtask(source, target, { mode: "all", meta: null }));
   await copyWith(config);
   await source.sql(between);
@@ -81,7 +81,10 @@ async function findingsOfAll(between = "DO 0"): Promise<string[]> {
   const running = start(config, "w", world, await loadCopyState(reader, config, "mysql"));
   onTestFinished(running.kill);
   await synced(running, config);
-  return (await comparedWarnings(running)).filter(({ code }) => code === 36173 || code === 36174).map(({ detail }) => detail);
+  const state = { isCompared: false };
+  const warnings = comparedWarnings(running).finally(() => Object.assign(state, { isCompared: true }));
+  if (meanwhile !== undefined) while (!state.isCompared) await source.sql(meanwhile);
+  return (await warnings).filter(({ code }) => code === 36173 || code === 36174).map(({ detail }) => detail);
 }
 
 test("replication begins by comparing a generated column in every row", async () => {
@@ -92,12 +95,12 @@ test("replication begins by comparing a generated column in every row", async ()
 test.each([
   ["DO 0", [expect.stringContaining('(1 found), such as id="21000": missing in the target')]],
   ["DELETE FROM d.t WHERE id = 21000", []],
-])("replication looks for the rows that a unique key has overwritten in the copy: %s", async (between, expected) => {
+])("replication of a busy table looks for the rows that a unique key has overwritten in the copy: %s", async (between, expected) => {
   const create = "CREATE TABLE t (id INT PRIMARY KEY, u INT UNIQUE) CHARSET latin1";
   await fill(`${create}; INSERT t (id) VALUES ${valuesUpTo(25_000)}; UPDATE t SET u = id WHERE id > 21000`, create);
   // The target gets this row's value twice, as from a source that was filled with unique_checks = 0.
   await target.sql("CREATE TRIGGER d.g BEFORE INSERT ON d.t FOR EACH ROW SET NEW.u = IF(NEW.id = 21000, 21001, NEW.u)");
-  expect(await findingsOfAll(between)).toEqual(expected);
+  expect(await findingsOfAll(between, "INSERT d.t (id) SELECT MAX(id) + 1 FROM d.t")).toEqual(expected);
 });
 
 test("the first and last rows of a large table are compared", async () => {

@@ -205,7 +205,7 @@ export class RowGuard {
     { sample, sharesTarget }: Pick<LiveOptions, "sample" | "sharesTarget">,
     signal: AbortSignal,
   ): Promise<Finding> {
-    const { world } = this.#options;
+    const { world, warnings } = this.#options;
     const ends = async () => [await this.#caughtUp(servers, signal)];
     const scopes = [this.#scope((id) => id === pairing.id)];
     const rest = (workedMs: number, own: AbortSignal) => this.#rest(workedMs, own);
@@ -214,11 +214,14 @@ export class RowGuard {
     const live = new LiveComparison({ world, servers, scopes, starts: await ends(), sharesTarget, sample, rest, ...gently }, [alone]);
     live.tables.get(pairing.id)?.ledger.changeAll();
     await settle(live, ends, signal);
-    if (live.open.length === 0) return sample !== undefined ? "unknown" : sharesTarget ? "included" : "equal";
     const confirmed = await lasting(live, ends, signal);
     const [first] = confirmed;
-    if (first === undefined) return "unknown";
-    return dmErrors.comparedRowsDiffer([pairing.id, confirmed.length, describeDifference(first.table, first.difference)]);
+    if (first !== undefined)
+      return dmErrors.comparedRowsDiffer([pairing.id, confirmed.length, describeDifference(first.table, first.difference)]);
+    if (!live.open.every(({ ledger }) => ledger.wasEqual)) return "unknown";
+    if (sample === undefined) return sharesTarget ? "included" : "equal";
+    // Looking up the source's keys says nothing about a row that an earlier comparison found only in the target.
+    return sample.hasAllKeys && dmErrors.rowsInDoubt.is(warnings.get(comparedKey(pairing.id))) ? "included" : "unknown";
   }
 
   /** Null if the counts prove nothing. */

@@ -39,6 +39,14 @@ export class Ledger {
   /** Rows that are not listed may differ too. */
   needsScan = false;
 
+  /** The rows that have not been found equal since the last complete scan; null without one. */
+  #unproven: Set<RowKey> | null = null;
+
+  /** Every row was equal at some time, and none is under suspicion. A busy table always has newer changes. */
+  get wasEqual(): boolean {
+    return this.#unproven?.size === 0 && this.rows.values().every(({ round }) => round === 0);
+  }
+
   get isEmpty(): boolean {
     return !this.needsScan && this.rows.size === 0;
   }
@@ -55,6 +63,7 @@ export class Ledger {
 
   changeAll(): void {
     this.rows.clear();
+    this.#unproven = null;
     this.needsScan = true;
   }
 
@@ -80,6 +89,7 @@ export class Ledger {
     const differing = differences.map((each) => [each.key, afterDifference(this.rows.get(each.key), each, look)] as const);
     this.rows.clear();
     for (const [key, row] of differing) this.rows.set(key, row);
+    this.#unproven = new Set(this.rows.keys().filter((key) => this.#unproven?.has(key) ?? true));
   }
 
   /** `covered` are the keys that were looked up. `seen` are those that either side has; it may be null if none has differed yet. */
@@ -88,8 +98,10 @@ export class Ledger {
     for (const key of covered) {
       const row = this.rows.get(key);
       if (row === undefined || differing.has(key)) continue;
-      if (row.round === 0 || seen === null || seen.has(key)) this.rows.delete(key);
-      else this.rows.set(key, { ...row, round: look.round, difference: null, isLost: true });
+      if (row.round === 0 || seen === null || seen.has(key)) {
+        this.rows.delete(key);
+        this.#unproven?.delete(key);
+      } else this.rows.set(key, { ...row, round: look.round, difference: null, isLost: true });
     }
     for (const difference of differences) this.rows.set(difference.key, afterDifference(this.rows.get(difference.key), difference, look));
   }
