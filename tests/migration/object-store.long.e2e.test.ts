@@ -1,9 +1,13 @@
 /** Dump files in MinIO. Every URL names this test's server and keys, so that the library looks for no others. */
-import { mkdir } from "node:fs/promises";
+import { mkdir, mkdtempDisposable } from "node:fs/promises";
+import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { freePort, type World } from "@skein/base";
+import { freePort, nodeWorld, type World } from "@skein/base";
 import { endsWithUs } from "@skein/servers";
 import { expect, test } from "vitest";
+import { parseObjectUrl } from "../../packages/migration/src/config/object-url.ts";
+import { ObjectFolder } from "../../packages/migration/src/copy/object-folder.ts";
+import { expectEarlierClaimRefused } from "../../packages/migration/src/copy/testing/claim-contract.ts";
 import { build, inCache, once, toolchain } from "../clients/stock-client.ts";
 import { patience, startLiveFixture } from "./live-fixture.ts";
 
@@ -60,4 +64,12 @@ test("a dump goes to an object store, and its load continues on another worker a
   // The dump task has moved too, and a second dump would have the added row.
   expect(await cluster.subtask("out")).toMatchObject({ stage: "Finished", dump: { finishedRows: 50_001 } });
   expect(await cluster.logs(1000)).not.toContain(secret);
+});
+
+test("a dump in an object store stays as it is when a worker wakes that was frozen in an earlier one", async () => {
+  const world = nodeWorld();
+  await using files = await mkdtempDisposable(join(tmpdir(), "skein-minio-"));
+  await using store = await startMinio(world, join(files.path, "minio"));
+  using folder = new ObjectFolder(world, parseObjectUrl(store.url("dumps/a")), new AbortController().signal);
+  await expectEarlierClaimRefused(folder);
 });

@@ -1,4 +1,5 @@
 /** Where a task's dump files are: on the worker's disk or in an object store. */
+import type { CodedError, World } from "@skein/base";
 import { dmErrors } from "../errors.ts";
 
 export interface DumpFolder extends Disposable {
@@ -8,13 +9,25 @@ export interface DumpFolder extends Disposable {
   list(): Promise<ReadonlyMap<string, number> | null>;
   /** From an offset inside the file to its end. */
   read(name: string, offset: number): AsyncIterable<Uint8Array>;
-  /** Writes a small file whole or not at all. */
-  write(name: string, data: Uint8Array | string): Promise<void>;
-  create(name: string): Promise<DumpWriter>;
-  /** Empties it for a new dump. Throws 32030 if another source uses it. */
-  claim(sourceId: string): Promise<void>;
+  /** Empties it for a new dump, and ends earlier claims. Throws 32030 if another source uses it. */
+  claim(sourceId: string): Promise<DumpClaim>;
   remove(): Promise<void>;
 }
+
+/** A worker that was frozen wakes in the middle of its dump, and must not write into that of its successor. Files appear whole. */
+export interface DumpClaim {
+  write(name: string, data: Uint8Array | string): Promise<void>;
+  create(name: string): Promise<DumpWriter>;
+  /** Writes the last file, with which the folder counts as a whole dump. */
+  finish(metadata: string): Promise<void>;
+}
+
+/** The claim holds as long as the folder has this entry, which `list` leaves out. */
+export const newClaimName = ({ clock, random }: World): string => `${clock.nowMs()}-${random.below(2 ** 32)}.writing`;
+
+export const isClaimName = (name: string): boolean => /^\d+-\d+\.writing$/.test(name);
+
+export const claimLost = (path: string): CodedError => dmErrors.dumpRun([`another worker has begun a dump in ${path}, or it was removed`]);
 
 /** Disposing of it before `finish` abandons the file. */
 export interface DumpWriter extends AsyncDisposable {

@@ -9,6 +9,7 @@ import { loadCopyState } from "./copy-store.ts";
 import { createDumpUnit } from "./dump-unit.ts";
 import { createLoadUnit } from "./load-unit.ts";
 import { openDumpFolder } from "./open-dump-folder.ts";
+import { expectEarlierClaimRefused } from "./testing/claim-contract.ts";
 import { endpoint, everyType, never, rowsOf, subtask, world } from "./testing/fixture.ts";
 
 const settings = { "innodb-flush-log-at-trx-commit": "0", "sync-binlog": "0" };
@@ -209,6 +210,14 @@ describe.each([
     const claims = await Promise.allSettled([shared.claim("a"), shared.claim("b")]);
     await shared.remove();
     expect(claims).toContainEqual({ status: "rejected", reason: expect.objectContaining({ code: 32030 }) });
+  });
+
+  test("stay as they are when a worker wakes that was frozen in an earlier dump", async () => {
+    const [usual, dir] = [config({}), join(folder, "frozen")];
+    using shared = await openDumpFolder(world, { ...usual, loader: { ...usual.loader, dir } }, never);
+    await expectEarlierClaimRefused(shared);
+    expect(await readdir(dir)).toEqual([...((await shared.list())?.keys() ?? [])]);
+    await shared.remove();
   });
 
   test("are loaded with `ignore` past duplicates, but not past a value that is too long", async () => {

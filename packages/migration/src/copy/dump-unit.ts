@@ -21,7 +21,7 @@ import { argumentsOf, askedTables, type DumperArguments } from "./core/extra-arg
 import { etaSeconds, openTotal, RateMeter } from "./core/rate.ts";
 import { hasRowsWithoutTransactions } from "./core/row-rules.ts";
 import { definitionToDump, refuseChangedTables } from "./dump-changes.ts";
-import type { DumpFolder, DumpWriter } from "./dump-folder.ts";
+import type { DumpClaim, DumpWriter } from "./dump-folder.ts";
 import { readExactDefaults } from "./exact-defaults.ts";
 import { openDumpFolder } from "./open-dump-folder.ts";
 import { readDefinitions } from "./read-definitions.ts";
@@ -119,7 +119,7 @@ class DumpUnit implements Unit {
     const { clock } = this.#world;
     using folder = await openDumpFolder(this.#world, this.#config, signal);
     const asked = argumentsOf(this.#config);
-    await folder.claim(this.#config.sourceId);
+    const claim = await folder.claim(this.#config.sourceId);
     const started = timeText(clock.nowMs());
     const filter = askedTables(asked, selectionOf(this.#config).filter);
     await using control = await openSource(this.#world, this.#config.from, signal);
@@ -129,7 +129,7 @@ class DumpUnit implements Unit {
     const schemas = (await listSchemas(control, signal)).filter((schema) => filter.schemaAllowed(schema));
     for (const schema of new Set([...schemas, ...this.#tables.map((table) => table.schema)])) {
       const found = await readSchema(control, schema, signal);
-      if (found !== null) await folder.write(dumpFileName({ kind: "schema", schema }), `${fileHead}${found.create};\n`);
+      if (found !== null) await claim.write(dumpFileName({ kind: "schema", schema }), `${fileHead}${found.create};\n`);
     }
     const where = await readRowCondition(control, this.#config, clock.nowMs(), signal);
     const waiting = [...this.#tables];
@@ -138,7 +138,7 @@ class DumpUnit implements Unit {
       group.spawn(async (inner) => {
         for (let table = waiting.shift(); table !== undefined; table = waiting.shift()) {
           await this.#pace?.(inner);
-          await this.#dumpTable(connection, folder, table, asked, where, inner);
+          await this.#dumpTable(connection, claim, table, asked, where, inner);
           this.#completed++;
         }
       });
@@ -156,9 +156,8 @@ class DumpUnit implements Unit {
       );
     const after = snapshot.isExact ? null : end;
     const afterOtherEngines = snapshot.isExact && this.#hasOtherEngines ? end : undefined;
-    // Last: a folder with metadata is a whole dump.
     const metadata = formatMetadata(started, timeText(clock.nowMs()), { position, after, afterOtherEngines, landmark });
-    await folder.write("metadata", `${metadata}${dataSummary((await folder.list()) ?? new Map())}\n`);
+    await claim.finish(`${metadata}${dataSummary((await folder.list()) ?? new Map())}\n`);
   }
 
   /** The snapshot's lock waits for running statements, which may alter tables or create some that the list lacks. */
@@ -198,7 +197,7 @@ class DumpUnit implements Unit {
 
   async #dumpTable(
     connection: Connection,
-    folder: DumpFolder,
+    claim: DumpClaim,
     listed: SourceTable,
     asked: DumperArguments,
     where: RowCondition | null,
@@ -214,7 +213,7 @@ class DumpUnit implements Unit {
     const source = definitionToDump(this.#definitions.get(listed) ?? present, present);
     const exact = withExactDefaults(source.create, await readExactDefaults(connection, source.definition, signal));
     const create = withReferenceSystems(exact, await referenceSystems(connection, source, signal));
-    await folder.write(dumpFileName({ kind: "table", schema, table }), `${fileHead}SET FOREIGN_KEY_CHECKS=0;\n${create};\n`);
+    await claim.write(dumpFileName({ kind: "table", schema, table }), `${fileHead}SET FOREIGN_KEY_CHECKS=0;\n${create};\n`);
     if (kind === "merge") return; // its rows are those of other tables
     this.#hasOtherEngines ||= hasRowsWithoutTransactions(source.definition);
     const columns = copyColumns(source.definition, null, [], { isJsonExact: hasJsonTable(connection), isInAnyZone: where !== null });
@@ -243,7 +242,7 @@ class DumpUnit implements Unit {
       if (file !== null && (offset >= fileBytesMax || rowsInFile >= rowsMax)) await close();
       if (file === null) {
         const number = `${String(chunk++).padStart(9, "0")}0000`;
-        file = await folder.create(dumpFileName({ kind: "data", schema, table, number }));
+        file = await claim.create(dumpFileName({ kind: "data", schema, table, number }));
         await file.append(Buffer.from(fileHead));
         offset = fileHead.length;
         rowsInFile = 0;

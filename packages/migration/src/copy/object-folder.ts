@@ -4,7 +4,7 @@ import { copyBytes, timeLimit, unlessAborted, type World } from "@skein/base";
 import type { ObjectUrl } from "../config/object-url.ts";
 import { dmErrors } from "../errors.ts";
 import { parseDumpFileName } from "./core/dump-files.ts";
-import type { DumpFolder, DumpWriter } from "./dump-folder.ts";
+import { claimLost, type DumpClaim, type DumpFolder, type DumpWriter, isClaimName, newClaimName } from "./dump-folder.ts";
 
 /** Stores take parts of at least 5 MiB. */
 const partBytes = 8 * 1024 * 1024;
@@ -30,16 +30,21 @@ export class ObjectFolder implements DumpFolder {
   }
 
   async list(): Promise<ReadonlyMap<string, number> | null> {
-    const { bucket: Bucket, prefix: Prefix } = this.#url;
+    const files = [...(await this.#entries())].filter(([name]) => !isClaimName(name));
+    return files.length === 0 ? null : new Map(files);
+  }
+
+  async #entries(start = ""): Promise<Map<string, number>> {
+    const { bucket: Bucket, prefix } = this.#url;
     const sizes = new Map<string, number>();
     let token: string | undefined;
     do {
-      const request = { Bucket, Prefix, Delimiter: "/", ContinuationToken: token };
+      const request = { Bucket, Prefix: prefix + start, Delimiter: "/", ContinuationToken: token };
       const page = await this.#send("list", "", (sending) => this.#client.listObjectsV2(request, sending));
-      for (const { Key = "", Size = 0 } of page.Contents ?? []) sizes.set(Key.slice(Prefix.length), Size);
+      for (const { Key = "", Size = 0 } of page.Contents ?? []) sizes.set(Key.slice(prefix.length), Size);
       token = page.IsTruncated === true ? page.NextContinuationToken : undefined;
     } while (token !== undefined);
-    return sizes.size === 0 ? null : sizes;
+    return sizes;
   }
 
   /** In ranges, so that a slow target keeps no response open. Fails if the file is replaced meanwhile. */
@@ -57,11 +62,11 @@ export class ObjectFolder implements DumpFolder {
     }
   }
 
-  async write(name: string, Body: Uint8Array | string): Promise<void> {
+  async #write(name: string, Body: Uint8Array | string): Promise<void> {
     await this.#send("write", name, (sending) => this.#client.putObject({ ...this.#newObject(name), Body }, sending));
   }
 
-  async create(name: string): Promise<DumpWriter> {
+  async #create(name: string, confirmClaim: () => Promise<void>): Promise<DumpWriter> {
     const client = this.#client;
     const { UploadId } = await this.#send("write", name, (sending) => client.createMultipartUpload(this.#newObject(name), sending));
     const upload = { ...this.#place(name), UploadId };
@@ -82,6 +87,7 @@ export class ObjectFolder implements DumpFolder {
       },
       finish: async () => {
         await flush();
+        await confirmClaim();
         await this.#send("write", name, (sending) => client.completeMultipartUpload({ ...upload, MultipartUpload: { Parts } }, sending));
         isFinished = true;
       },
@@ -95,16 +101,40 @@ export class ObjectFolder implements DumpFolder {
     };
   }
 
-  /** Removes dump files only, since the prefix may be shared. `metadata` goes first, because it marks a dump as complete. */
-  /** Its prefix names the source. */
-  claim(): Promise<void> {
-    return this.remove();
+  /** Its prefix names the source. Not every store has conditional writes, so the claim is confirmed before each file appears. */
+  async claim(): Promise<DumpClaim> {
+    const own = newClaimName(this.#world);
+    await this.remove();
+    await this.#write(own, this.path);
+    const confirmClaim = async () => {
+      if (!(await this.#entries(own)).has(own)) throw claimLost(this.path);
+    };
+    const write: DumpClaim["write"] = async (name, data) => {
+      await confirmClaim();
+      await this.#write(name, data);
+    };
+    return {
+      write,
+      create: (name) => this.#create(name, confirmClaim),
+      finish: async (metadata) => {
+        await write("metadata", metadata);
+        // An account may only add objects, and the dump is complete.
+        await this.#delete(own).catch((error: unknown) =>
+          this.#world.log.warn("the mark of a running dump is left in the store", { error }),
+        );
+      },
+    };
   }
 
+  /** Removes dump files only, since the prefix may be shared. `metadata` goes first, because it marks a dump as complete. */
   async remove(): Promise<void> {
-    const names = [...((await this.list())?.keys() ?? [])].filter((name) => parseDumpFileName(name) !== null);
-    for (const name of names.toSorted((a, b) => Number(b === "metadata") - Number(a === "metadata")))
-      await this.#send("delete", name, (sending) => this.#client.deleteObject(this.#place(name), sending));
+    for (const name of (await this.#entries()).keys().filter(isClaimName)) await this.#delete(name);
+    const names = [...(await this.#entries()).keys()].filter((name) => parseDumpFileName(name) !== null);
+    for (const name of names.toSorted((a, b) => Number(b === "metadata") - Number(a === "metadata"))) await this.#delete(name);
+  }
+
+  async #delete(name: string): Promise<void> {
+    await this.#send("delete", name, (sending) => this.#client.deleteObject(this.#place(name), sending));
   }
 
   [Symbol.dispose](): void {
