@@ -138,6 +138,16 @@ describe.each(families)("%s: the source fails over to a replica with other file 
     expect(await doubtsOf(config)).toMatchObject([{ code: 36184 }]);
   });
 
+  test("an incremental task that continues a full copy of another server says so", async () => {
+    const pair = await startPair(startServer);
+    await using first = pair.first;
+    await using second = pair.second;
+    await using target = await startMariadb(world);
+    await prepare(first, target, { copied: "CREATE TABLE t (id INT PRIMARY KEY)", logged: "DO 0" });
+    await promote(pair);
+    expect((await doubtsOf(testSubtask(second, target))).map(({ code }) => code)).toContain(36193);
+  });
+
   test("a task follows the address while the old server stays up, or says that its files are another server's", async () => {
     const pair = await startPair(startServer);
     await using _first = pair.first;

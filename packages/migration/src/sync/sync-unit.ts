@@ -299,7 +299,9 @@ class Syncer implements SyncUnit {
     // What an earlier run has brought into the target, if this one begins before that.
     const former = isAnew && stored.global !== null ? stored.global.position : earlierCopy?.lowest;
     const goesBack = former !== undefined && formerServer === server && start.file !== "" && comparePositions(start, former) < 0;
-    if (isAnew && formerServer !== server) warnings.raise("replaced", () => dmErrors.sourceReplaced([formerServer, server]));
+    // The binlog's watch knows only the server of a checkpoint or of this run's copy.
+    const isUnwatched = isAnew || earlierCopy !== null;
+    if (isUnwatched && formerServer !== server) warnings.raise("replaced", () => dmErrors.sourceReplaced([formerServer, server]));
     if (goesBack) warnings.raise("replay", () => dmErrors.replayedChanges([formatPosition(former)]));
     const durationMs = startOptions.safeModeDurationMs;
     const overlapEnd = overlapEndOf({ config, options: startOptions, copy, stored: stored.global, master }, safeUntil);
