@@ -112,7 +112,7 @@ export const syncerKeys = block({
   compareRows: flag(
     "compare-rows",
     true,
-    "[compare rows](validation.md#automatic-comparisons) at each start, from time to time, after schema changes, and when a `full` task ends",
+    "[compare rows](validation.md#automatic-comparisons) at each start, from time to time, after schema changes, and after a copy or a load",
   ),
   enableAnsiQuotes: idle("enable-ansi-quotes", false),
 });

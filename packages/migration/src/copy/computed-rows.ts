@@ -4,18 +4,25 @@
  */
 import type { CodedError } from "@skein/base";
 import type { TableDefinition } from "@skein/mysql";
-import { bySourceKey, isComputedByTarget } from "../compare/core/compared-table.ts";
-import { type Difference, describeDifference, isOnlyComputed } from "../compare/core/rows.ts";
+import { canBeSampled, isComputedByTarget } from "../compare/core/compared-table.ts";
+import { describeDifference, isOnlyComputed } from "../compare/core/rows.ts";
 import { SampleWindow } from "../compare/core/sample-window.ts";
 import { isSmall, oneStatementRowsMax, RowComparer } from "../compare/row-comparer.ts";
 import { dmErrors } from "../errors.ts";
+import type { Pace } from "../unit.ts";
 import { type CopiedRun, compareCopied, comparingMsMax, type Pass } from "./compare-copied.ts";
 
-/** Takes at most as long as the copy did, which began at `startedMs` of the monotonic clock. */
+export interface CopyTiming {
+  /** By the monotonic clock. */
+  readonly startedMs: number;
+  readonly pace: Pace | undefined;
+}
+
+/** Takes at most as long as the copy did. */
 export async function computedRowWarnings(
   run: CopiedRun,
   definitions: readonly TableDefinition[],
-  startedMs: number,
+  { startedMs, pace }: CopyTiming,
   signal: AbortSignal,
 ): Promise<CodedError[]> {
   const { world, config } = run;
@@ -24,24 +31,26 @@ export async function computedRowWarnings(
     .filter(({ columns }) => columns.some(({ generated }) => generated !== undefined))
     .map(({ schema, name }) => ({ schema, table: name }));
   const msMax = Math.max(comparingMsMax, world.clock.monotonicMs() - startedMs);
+  // The time may run out in a large table.
+  const passes = [passOver("small", pace), passOver("large", pace)];
   const warnings = [...(await compareCopied(run, { tables, msMax, scope: { isFiltered: () => false }, passes }, signal)).values()];
   for (const error of warnings) world.log.warn("generated columns differ in the target", { task: config.name, error });
   return warnings;
 }
 
-/** The time may run out in a large table, so the small ones go first. */
-const passes = [true, false].map(
-  (takesSmall): Pass =>
-    async (servers, id, table, signal) => {
-      const isComputed = table.columns.some((_, at) => isComputedByTarget(table, at));
-      const isDue = isComputed && (await isSmall(servers, table, signal, oneStatementRowsMax)) === takesSmall;
-      if (!isDue) return null;
-      const isWhole = takesSmall || table.hasShortRanges;
-      if (!isWhole && bySourceKey(table) === null) return null;
-      const sample = isWhole ? undefined : new SampleWindow({ hasAllKeys: true });
-      const counts = (found: Difference) => isOnlyComputed(table, found);
-      const { differences } = await new RowComparer(servers).scan(table, signal, { sample, counts });
-      const [first] = differences;
-      return first === undefined ? null : dmErrors.copiedRowsDiffer([id, differences.length, describeDifference(table, first)]);
-    },
-);
+function passOver(size: "small" | "large", pace: Pace | undefined): Pass {
+  return async (servers, id, table, signal) => {
+    if (!table.columns.some((_, at) => isComputedByTarget(table, at))) return null;
+    await pace?.(signal);
+    if ((await isSmall(servers, table, signal, oneStatementRowsMax)) !== (size === "small")) return null;
+    const isWhole = size === "small" || table.hasShortRanges;
+    if (!isWhole && !canBeSampled(table)) return null;
+    const { differences } = await new RowComparer(servers).scan(table, signal, {
+      sample: isWhole ? undefined : new SampleWindow({ hasAllKeys: true }),
+      counts: (found) => isOnlyComputed(table, found),
+      betweenRanges: async () => await pace?.(signal),
+    });
+    const [first] = differences;
+    return first === undefined ? null : dmErrors.copiedRowsDiffer([id, differences.length, describeDifference(table, first)]);
+  };
+}

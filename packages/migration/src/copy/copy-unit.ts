@@ -25,7 +25,7 @@ import { listWarnings } from "../target/row-warning-store.ts";
 import { openTarget, type Target } from "../target/target.ts";
 import { unreachableBlocker } from "../target/unreachable-blocker.ts";
 import type { Blocker, LoadStatus, Pace, TableProgress, Unit, UnitStatus } from "../unit.ts";
-import { computedRowWarnings } from "./computed-rows.ts";
+import { type CopyTiming, computedRowWarnings } from "./computed-rows.ts";
 import { copyChunk, cutChunk } from "./copy-chunk.ts";
 import { type CopyRun, type CopyTable, move, saveWhole, type TableReading } from "./copy-run.ts";
 import { type CopyTableRow, createCopyStore, createCopyTables } from "./copy-store.ts";
@@ -204,7 +204,7 @@ class CopyUnit implements Unit {
 
   async #copy(signal: AbortSignal): Promise<void> {
     const config = this.#config;
-    const startedMs = this.#world.clock.monotonicMs();
+    const timing = { startedMs: this.#world.clock.monotonicMs(), pace: this.#options.pace };
     const asked = argumentsOf(config);
     const threads = asked.threads ?? config.dumper.threads;
     const target = await this.#openTarget(threads, signal);
@@ -278,7 +278,7 @@ class CopyUnit implements Unit {
         }
         await warnOfGoneTables(run, signal);
         if (storage === null) await doubtOverwrittenRows(run, signal);
-        const found = storage === null ? [] : await fullTaskWarnings(run, { storage, present, startedMs }, await control.get(), signal);
+        const found = storage === null ? [] : await fullTaskWarnings(run, { storage, present, timing }, await control.get(), signal);
         this.#warnings = [...found, ...(await listWarnings(target, config, signal)).map(({ warning }) => warning)];
         return await saveWhole(run, this.#begin ?? end, end, this.#landmark);
       }
@@ -457,7 +457,7 @@ async function takesLocalFiles(target: Target, signal: AbortSignal): Promise<boo
 /** What replication would put right or report, if the task had any. */
 async function fullTaskWarnings(
   run: CopyRun,
-  { storage, present, startedMs }: { readonly storage: Storage; readonly present: readonly SourceTable[]; readonly startedMs: number },
+  { storage, present, timing }: { readonly storage: Storage; readonly present: readonly SourceTable[]; readonly timing: CopyTiming },
   source: Connection,
   signal: AbortSignal,
 ): Promise<CodedError[]> {
@@ -469,6 +469,6 @@ async function fullTaskWarnings(
     ...(await sourceWork(() => momentWarnings(run, storage, present, source, signal), signal)),
     ...(await tableDifferences({ ...run, log }, copied, signal)),
     ...(await sourceWork(() => sampleWarnings(run, source, signal), signal)),
-    ...(await computedRowWarnings(run, definitions, startedMs, signal)),
+    ...(await computedRowWarnings(run, definitions, timing, signal)),
   ];
 }

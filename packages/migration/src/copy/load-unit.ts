@@ -196,7 +196,7 @@ class LoadUnit implements Unit {
   /** Returns false if it was stopped before the end. */
   async #loadDump(dump: LoadedDump, target: Target, signal: AbortSignal): Promise<boolean> {
     const config = this.#config;
-    const startedMs = this.#world.clock.monotonicMs();
+    const timing = { startedMs: this.#world.clock.monotonicMs(), pace: this.#pace };
     const checkpoint = this.#checkpoint;
     const { folder, sizes } = dump;
     const flavor = this.#flavor;
@@ -315,7 +315,7 @@ class LoadUnit implements Unit {
         ...(metadata === null ? [] : laterRowWarnings(metadata, tables.values())),
         ...(await tableDifferences({ target, router, log: this.#log }, dumped, signal)),
         ...(await dumpRisks({ config, target, flavor }, structures, signal)),
-        ...(await computedRowWarnings({ ...run, router }, definitions, startedMs, signal)),
+        ...(await computedRowWarnings({ ...run, router }, definitions, timing, signal)),
       ];
     if (metadata !== null) await this.#saveWatermarks(target, metadata, tables, flavor);
     await saveDump(target, checkpoint, dump, "loaded");
