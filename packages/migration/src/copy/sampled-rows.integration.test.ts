@@ -2,7 +2,7 @@ import { mkdtempDisposable } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { openConnection } from "@skein/mysql";
 import { type DatabaseServer, startMariadb, startMysql } from "@skein/servers";
-import { afterAll, beforeAll, expect, onTestFinished, test } from "vitest";
+import { afterAll, beforeAll, expect, test } from "vitest";
 import { endpointOf } from "../endpoint.ts";
 import { comparingRows, copyWith } from "../sync/testing/history.ts";
 import { comparedWarnings, start, synced } from "../sync/testing/running-unit.ts";
@@ -79,7 +79,7 @@ async function findingsOfAll(between = "DO 0", meanwhile?: string): Promise<stri
   await source.sql(between);
   await using reader = await openConnection(world, endpointOf(config.to), { mode: "bytes" });
   const running = start(config, "w", world, await loadCopyState(reader, config, "mysql"));
-  onTestFinished(running.kill);
+  await using _ = { [Symbol.asyncDispose]: running.kill };
   await synced(running, config);
   const state = { isCompared: false };
   const warnings = comparedWarnings(running).finally(() => Object.assign(state, { isCompared: true }));
@@ -101,6 +101,13 @@ test.each([
   // The target gets this row's value twice, as from a source that was filled with unique_checks = 0.
   await target.sql("CREATE TRIGGER d.g BEFORE INSERT ON d.t FOR EACH ROW SET NEW.u = IF(NEW.id = 21000, 21001, NEW.u)");
   expect(await findingsOfAll(between, "INSERT d.t (id) SELECT MAX(id) + 1 FROM d.t")).toEqual(expected);
+});
+
+test("a difference stays reported while the rows that have it come and go", async () => {
+  const create = (value: number) => `CREATE TABLE t (id INT PRIMARY KEY AUTO_INCREMENT, g INT AS (${value}) STORED) CHARSET latin1`;
+  await fill(`${create(1)}; INSERT t () VALUES (), ()`, create(2));
+  expect(await findingsOfAll()).toHaveLength(1);
+  expect(await findingsOfAll("DO 0", "INSERT d.t () VALUES (); DELETE FROM d.t ORDER BY id LIMIT 1")).toHaveLength(1);
 });
 
 test("the first and last rows of a large table are compared", async () => {

@@ -14,7 +14,7 @@ import { bySourceKey, type ComparedTable, canBeSampled, nameOf } from "../compar
 import { describeDifference } from "../compare/core/rows.ts";
 import { SampleWindow } from "../compare/core/sample-window.ts";
 import { type Scope, scopeOfTask } from "../compare/core/scope.ts";
-import { type Confirmed, LiveComparison, type LiveOptions } from "../compare/live-comparison.ts";
+import { type Confirmed, LiveComparison, type LiveOptions, type WatchedTable } from "../compare/live-comparison.ts";
 import { isSmall, oneStatementRowsMax } from "../compare/row-comparer.ts";
 import { countRows, type RowCounts } from "../compare/row-counts.ts";
 import { createServers, type Servers } from "../compare/servers.ts";
@@ -218,10 +218,13 @@ export class RowGuard {
     const [first] = confirmed;
     if (first !== undefined)
       return dmErrors.comparedRowsDiffer([pairing.id, confirmed.length, describeDifference(first.table, first.difference)]);
-    if (!live.open.every(({ ledger }) => ledger.wasEqual)) return "unknown";
+    const standing = warnings.get(comparedKey(pairing.id));
+    // A row also counts as equal once it is deleted, so all rows of a queue may still differ.
+    const isEnough = ({ ledger }: WatchedTable) => ledger.wasEqual && !dmErrors.comparedRowsDiffer.is(standing);
+    if (!live.open.every(isEnough)) return "unknown";
     if (sample === undefined) return sharesTarget ? "included" : "equal";
     // Looking up the source's keys says nothing about a row that an earlier comparison found only in the target.
-    return sample.hasAllKeys && dmErrors.rowsInDoubt.is(warnings.get(comparedKey(pairing.id))) ? "included" : "unknown";
+    return sample.hasAllKeys && dmErrors.rowsInDoubt.is(standing) ? "included" : "unknown";
   }
 
   /** Null if the counts prove nothing. */
