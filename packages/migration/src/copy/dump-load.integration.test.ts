@@ -2,7 +2,7 @@ import { mkdtemp, mkdtempDisposable, readdir, readFile, rename, rm, writeFile } 
 import { join } from "node:path";
 import { openConnection } from "@skein/mysql";
 import { type DatabaseServer, startMariadb, startMysql } from "@skein/servers";
-import { afterAll, beforeAll, describe, expect, test } from "vitest";
+import { afterAll, beforeAll, describe, expect, onTestFinished, test } from "vitest";
 import type { SubtaskConfig } from "../config/subtask-config.ts";
 import { catchUp } from "../sync/testing/history.ts";
 import { loadCopyState } from "./copy-store.ts";
@@ -255,6 +255,39 @@ describe.each([
     await expect(loadAll()).rejects.toMatchObject({ code: 34019, rawCause: expect.stringContaining(cause) });
   });
 
+  test("are reported if the definition of an empty table is missing", async () => {
+    await using dump = createDumpUnit(world, config({ mode: "dump" }, "-T d.empty,d.keyless"));
+    await dump.run(never);
+    await target.sql("DROP DATABASE IF EXISTS dm_meta; DROP DATABASE IF EXISTS d");
+    await rm(join(folder, "dump", "d.empty-schema.sql"));
+    expect(JSON.stringify(await loadAll())).toMatch(/34034.*counts 1 more tables or databases/);
+  });
+
+  test("give a database its collation whatever its name is", async () => {
+    const drop = "DROP DATABASE IF EXISTS dm_meta; DROP DATABASE IF EXISTS collateral";
+    await source.sql("CREATE DATABASE collateral CHARSET latin1 COLLATE latin1_german1_ci");
+    onTestFinished(async () => void (await Promise.all([source.sql(drop), target.sql(drop)])));
+    await using dump = createDumpUnit(world, config({ mode: "dump" }, "-B collateral"));
+    await dump.run(never);
+    await target.sql(drop);
+    await loadAll();
+    const collation = "SELECT DEFAULT_COLLATION_NAME name FROM information_schema.SCHEMATA WHERE SCHEMA_NAME = 'collateral'";
+    expect(await target.sql(collation)).toEqual([{ name: "latin1_german1_ci" }]);
+  });
+
+  test.each([
+    ["latin1_german1_ci", true],
+    ["latin1_bin", false],
+  ])("raise a warning if %s takes two members of an ENUM for one: %s", async (collation, isWarned) => {
+    const create = `SET sql_mode = ''; CREATE TABLE d.twins (size ENUM('m', 'M') CHARSET latin1 COLLATE ${collation})`;
+    await source.sql(create);
+    onTestFinished(async () => void (await source.sql("DROP TABLE d.twins")));
+    await using dump = createDumpUnit(world, config({ mode: "dump" }, "-T d.twins"));
+    await dump.run(never);
+    await target.sql(`DROP DATABASE IF EXISTS dm_meta; DROP DATABASE IF EXISTS d; CREATE DATABASE d; ${create}`);
+    expect(JSON.stringify(await loadAll()).includes("`twins` may differ in the target: a dump names the members")).toBe(isWarned);
+  });
+
   test.each([
     ["is gone before its turn", 0, null, /34034.*1 went missing/],
     ["is shorter than its loaded part", 30, "", /34019.*shorter than the 30 bytes/],
@@ -357,7 +390,12 @@ describe.each([
     await dumpAnew();
     await rm(join(folder, "dump", "d-schema-create.sql"));
     expect(await loadAll()).toMatchObject({
-      load: { warnings: [{ code: 34034, detail: expect.stringContaining("d-schema-create.sql is missing") }] },
+      load: {
+        warnings: [
+          { code: 34034, detail: expect.stringContaining("d-schema-create.sql is missing") },
+          { code: 34034, detail: expect.stringContaining("counts 1 more") },
+        ],
+      },
     });
   });
 

@@ -15,7 +15,7 @@ import { bytesOf } from "../target/core/meta-tables.ts";
 import type { Pace, Unit, UnitStatus } from "../unit.ts";
 import { copyColumns } from "./core/columns.ts";
 import { withExactDefaults, withReferenceSystems } from "./core/create-text.ts";
-import { dataSummary, dumpFileName, formatMetadata } from "./core/dump-files.ts";
+import { dataSummary, definitionSummary, dumpFileName, formatMetadata } from "./core/dump-files.ts";
 import { createRowEncoder } from "./core/encode-rows.ts";
 import { argumentsOf, askedTables, type DumperArguments } from "./core/extra-args.ts";
 import { etaSeconds, openTotal, RateMeter } from "./core/rate.ts";
@@ -157,7 +157,8 @@ class DumpUnit implements Unit {
     const after = snapshot.isExact ? null : end;
     const afterOtherEngines = snapshot.isExact && this.#hasOtherEngines ? end : undefined;
     const metadata = formatMetadata(started, timeText(clock.nowMs()), { position, after, afterOtherEngines, landmark });
-    await claim.finish(`${metadata}${dataSummary((await folder.list()) ?? new Map())}\n`);
+    const sizes = (await folder.list()) ?? new Map<string, number>();
+    await claim.finish(`${metadata}${definitionSummary(sizes)}\n${dataSummary(sizes)}\n`);
   }
 
   /** The snapshot's lock waits for running statements, which may alter tables or create some that the list lacks. */

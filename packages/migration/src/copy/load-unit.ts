@@ -22,7 +22,7 @@ import { claimPlans } from "./copy-plans.ts";
 import { createCopyStore, createCopyTables, saveAll } from "./copy-store.ts";
 import { chunkKey } from "./core/chunk-plan.ts";
 import { floatDefaultsIn } from "./core/create-text.ts";
-import { type DumpMetadata, isOfReplica, isOwnDump, parseMetadata } from "./core/dump-files.ts";
+import { type DumpMetadata, isOfReplica, isOwnDump, missingDefinitions, parseMetadata } from "./core/dump-files.ts";
 import { inexactValues } from "./core/inexact-values.ts";
 import { etaSeconds, RateMeter } from "./core/rate.ts";
 import { hasRowsWithoutTransactions, tableKind } from "./core/row-rules.ts";
@@ -215,6 +215,9 @@ class LoadUnit implements Unit {
     const omitted: CodedError[] = [];
     const omit = (sequence: string) => omitted.push(dmErrors.sequenceOmitted([sequence]));
     const structures = await prepareLoadedTables({ config, folder, files, target, flavor, log: this.#log, warnOfFile, omit }, signal);
+    const lost = missingDefinitions(dump.metadata.toString("utf8"), sizes);
+    if (lost > 0)
+      await this.#warnOfFile(target, "definitions", "metadata", `counts ${lost} more tables or databases than the folder defines`, signal);
     const { tables } = structures;
     const begun = [...done].flatMap(([name, offset]) => (offset > 0 ? (files.get(name) ?? []) : []));
     const filled = new Set(begun.flatMap((file) => (file.kind === "data" ? `${file.schema}\0${file.table}` : [])));
@@ -354,7 +357,8 @@ class LoadUnit implements Unit {
       const name = quoteTable(schema, table);
       const warn = (key: string, error: CodedError) =>
         storeWarning({ world: this.#world, target, config: this.#config }, `${name} ${key}`, error, signal);
-      for (const { key, reason } of inexactValues(definition, isOwn)) await warn(key, dmErrors.rowsInDoubt([name, reason]));
+      for (const { key, reason } of inexactValues(definition, place.definition, isOwn))
+        await warn(key, dmErrors.rowsInDoubt([name, reason]));
       if (
         !isOwn &&
         this.#config.mode === "load&sync" &&

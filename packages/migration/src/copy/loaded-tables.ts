@@ -105,9 +105,12 @@ async function prepareSchemas(
   for (const [name, file] of files) {
     if (file.kind !== "schema") continue;
     const bytes = await readWhole(folder, name, schemaBytesMax);
-    const text = Buffer.from(bytes).toString("utf8");
-    const charset = /CHARACTER SET\s*=?\s*(\w+)/i.exec(text)?.[1];
-    const collation = /COLLATE\s*=?\s*(\w+)/i.exec(text)?.[1];
+    // The name and a comment may have any words.
+    const text = Buffer.from(bytes)
+      .toString("utf8")
+      .replaceAll(/`[^`]*`|'(?:[^'\\]|\\.)*'|"[^"]*"/g, "''");
+    const charset = /\bCHARACTER SET\b\s*=?\s*(\w+)/i.exec(text)?.[1];
+    const collation = /\bCOLLATE\b\s*=?\s*(\w+)/i.exec(text)?.[1];
     // Without a collation, the statement would get the target's default.
     const create = collation === undefined ? "" : textOf(statementsOf(bytes).find((sql) => sql.startsWith("CREATE DATABASE `")) ?? "");
     if (charset !== undefined)

@@ -166,7 +166,7 @@ function needsNumbers({ type }: ColumnDefinition, target: ColumnDefinition | und
 }
 
 /** The Unicode collations take ß for ss, and the general ones for s. */
-function hasTwins(members: readonly string[]): boolean {
+export function hasTwins(members: readonly string[]): boolean {
   const { compare } = new Intl.Collator("en", { sensitivity: "base" });
   const sorted = members.map((member) => member.normalize("NFD").replaceAll(/\p{M}/gu, "").replaceAll(/[sß]+/gi, "s")).sort(compare);
   return sorted.some((member, at) => at > 0 && compare(member, sorted[at - 1] as string) === 0);

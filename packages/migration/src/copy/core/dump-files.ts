@@ -69,6 +69,19 @@ export function dataSummary(sizes: ReadonlyMap<string, number>): string {
   return `Data files: ${data.length} with ${data.reduce((sum, [, bytes]) => sum + bytes, 0)} bytes`;
 }
 
+const definitionLine = /^Definition files: (\d+)$/m;
+
+const countDefinitions = (sizes: ReadonlyMap<string, number>): number =>
+  [...sizes.keys()].filter((name) => /^(?:schema|table)$/.test(parseDumpFileName(name)?.kind ?? "")).length;
+
+/** Nothing else in a folder tells of an empty table or database. */
+export const definitionSummary = (sizes: ReadonlyMap<string, number>): string => `Definition files: ${countDefinitions(sizes)}`;
+
+/** How many of those that `metadata` counts the folder lacks. */
+export function missingDefinitions(metadata: string, sizes: ReadonlyMap<string, number>): number {
+  return Math.max(0, Number(definitionLine.exec(metadata)?.[1] ?? 0) - countDefinitions(sizes));
+}
+
 /** Null if the files are those that `metadata` counts, or if it counts none. */
 export function missingData(metadata: string, sizes: ReadonlyMap<string, number>): string | null {
   const [written, found] = [dataLine.exec(metadata)?.[0], dataSummary(sizes)];
