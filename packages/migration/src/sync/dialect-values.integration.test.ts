@@ -82,6 +82,23 @@ test.each(["DATE", "DATETIME"])("a %s that its month lacks is found in a partiti
   for (const target of [mariadb10, mariadb11, mysql9]) await check(mysql8, target, { copied, logged });
 });
 
+test("an update keeps members apart that their names do not tell apart", async () => {
+  const wide = Array.from({ length: 64 }, (_, at) => `'m${at}'`).join();
+  const copied = `SET sql_mode = ''; CREATE TABLE t (id INT PRIMARY KEY, e ENUM('m', 'M'), s SET('', 'a'), w SET(${wide})) CHARSET latin1;
+    INSERT t VALUES (1, 1, 2, 1), (2, 1, 2, 1)`;
+  const logged = "SET sql_mode = ''; UPDATE t SET e = IF(id = 1, 2, 0), s = 3, w = 'm0,m63'";
+  const numbers = "SELECT e + 0 e, s + 0 s, w FROM d.t ORDER BY id";
+  for (const [source, target] of [
+    [mariadb10, mariadb11],
+    [mariadb11, mariadb10],
+    [mysql8, mysql9],
+    [mysql9, mysql8],
+  ] as const) {
+    await catchUp(await prepare(source, target, { copied, logged }));
+    expect(await target.sql(numbers)).toEqual(["2", "0"].map((e) => ({ e, s: "3", w: "m0,m63" })));
+  }
+});
+
 test("an sql_mode in the target's session changes no value", async () => {
   const logged = "SET sql_mode = 'ALLOW_INVALID_DATES'; INSERT t VALUES (1, '1980-00-00'), (2, '2020-02-30')";
   const config = await prepare(mariadb10, mariadb11, { copied: "CREATE TABLE t (id INT PRIMARY KEY, d DATE)", logged });

@@ -50,6 +50,8 @@ export interface PlanColumn {
   readonly image: ColumnImage | null;
   /** The target compares it as JSON, by value: 10 equals 10.0. */
   readonly isDocument: boolean;
+  /** An ENUM or SET that an upsert assigns by number, since a name may match another member. */
+  readonly isNumbered?: boolean;
   /** Its values are marked for `exactJsonSql`. */
   readonly isExactJson?: boolean;
   /** The part of `literal`'s checks that also applies to a value that is sent in pieces. */
@@ -146,6 +148,7 @@ export function planColumn(
       return isDocument ? sameDocument(sqlName, `CAST(${comparable(value)} AS JSON)`) : ` = ${comparable(value)}`;
     },
     isDocument,
+    isNumbered: numberOf !== null,
     introducer,
     image,
     comparison:

@@ -119,7 +119,9 @@ export function passingStatements(plan: TablePlan, row: Row): ByteString[] {
 }
 
 export function upsertTail(assigned: readonly PlanColumn[]): ByteString {
-  return ` ON DUPLICATE KEY UPDATE ${assigned.map(({ sqlName }) => `${sqlName}=VALUES(${sqlName})`).join(",")}`;
+  // A server assigns VALUES() of an ENUM or SET by name.
+  const valueOf = ({ sqlName, isNumbered }: PlanColumn) => (isNumbered ? `CAST(VALUES(${sqlName}) AS UNSIGNED)` : `VALUES(${sqlName})`);
+  return ` ON DUPLICATE KEY UPDATE ${assigned.map((column) => `${column.sqlName}=${valueOf(column)}`).join(",")}`;
 }
 
 function frame(kind: GroupKind, plan: TablePlan, assigned: readonly PlanColumn[] = []): { head: ByteString; tail: ByteString } {

@@ -177,6 +177,8 @@ export function planTable(
     if (!hasLongTimestamps && column.type.name === "timestamp" && there?.type.name === "timestamp")
       planned = withRefusal(planned, (value) => (value > shortTimestampMax ? dmErrors.valueChanged([name, value]) : null));
     if (target.partitioning !== undefined && column.type.name.startsWith("date")) planned = withEveryPartition(planned);
+    // TiDB may treat VALUES() of an ENUM or SET as text, whose number is 0.
+    if (dialect === "tidb") planned = { ...planned, isNumbered: false };
     const foreign = valuesNotHeld(column, there, dialect);
     if (foreign !== null)
       planned = withRefusal(planned, (value) =>
