@@ -5,10 +5,11 @@
  */
 import { isCodedError, seededRandom, type World } from "@skein/base";
 import { type BinlogEvent, type MariadbGtidSet, type Position } from "@skein/mysql";
-import { repeatCommand, Simulation, seeds } from "@skein/sim";
+import { Simulation } from "@skein/sim";
 import { describe, expect, test } from "vitest";
 import { dmErrors } from "../errors.ts";
 import { createCheckpointStore } from "../target/checkpoint-store.ts";
+import { runSeeds } from "../testing/simulations.ts";
 import { LogOrder } from "./core/log-order.ts";
 import type { CopyWatermarks } from "./tables.ts";
 import { replicate } from "./testing/memory-replication.ts";
@@ -180,28 +181,16 @@ async function runSeed(
 }
 
 describe("workers that die or freeze while changes are applied", () => {
-  test("target equals source, and a replaced worker cannot write", async () => {
-    let deaths = 0;
-    let fenced = 0;
-    let failovers = 0;
-    for (const seed of seeds({ fixed: 1000, fresh: 200 })) {
-      try {
-        const run = await runSeed(seed, "none");
-        deaths += run.deaths;
-        fenced += run.fenced;
-        failovers += run.failovers;
-      } catch (error) {
-        throw new Error(`seed ${seed}: ${repeatCommand(seed, "packages/migration/src/sync/crash-model.simulation.test.ts")}`, {
-          cause: error,
-        });
-      }
-    }
-    if (process.env["SKEIN_SEED"] === undefined) {
-      expect(deaths).toBeGreaterThan(300);
-      expect(fenced).toBeGreaterThan(100);
-      expect(failovers).toBeGreaterThan(300);
-    }
-  });
+  test("target equals source, and a replaced worker cannot write", () =>
+    runSeeds(
+      {
+        fixed: 1000,
+        fresh: 200,
+        file: "packages/migration/src/sync/crash-model.simulation.test.ts",
+        countsMin: { deaths: 301, fenced: 101, failovers: 301 },
+      },
+      (seed) => runSeed(seed, "none"),
+    ));
 
   test.each([
     "safeMode",

@@ -6,7 +6,7 @@
  */
 import { seededRandom, type World } from "@skein/base";
 import type { TableDefinition } from "@skein/mysql";
-import { repeatCommand, Simulation, seeds } from "@skein/sim";
+import { Simulation } from "@skein/sim";
 import { expect, test } from "vitest";
 import { parseSource } from "../config/source-yaml.ts";
 import type { SubtaskConfig } from "../config/subtask-config.ts";
@@ -16,6 +16,7 @@ import type { ApiTask } from "../openapi/api-task.ts";
 import { shownTask, taskFromYaml, taskYaml } from "../openapi/task-conversion.ts";
 import { createCheckpointStore } from "../target/checkpoint-store.ts";
 import type { Target } from "../target/target.ts";
+import { runSeeds } from "../testing/simulations.ts";
 import { runSchemaCommand } from "./schema-commands.ts";
 import { parseTableInfo } from "./structures.ts";
 import { SchemaHistory, type Wishes } from "./testing/schema-history.ts";
@@ -24,13 +25,6 @@ import { type Gate, SchemaTarget } from "./testing/schema-target.ts";
 import { replicate } from "./testing/schema-worker.ts";
 
 const deathsMax = 8;
-
-/** How often the runs got to where the faults are. */
-interface Reached {
-  deathsAfterDdl: number;
-  tasksRewritten: number;
-  structuresRewritten: number;
-}
 
 function taskFile({ ignoredSchema, guardedSchema, keepsDeletedRows }: Wishes): string {
   const filters = {
@@ -100,7 +94,8 @@ function contentsOf(server: SchemaServer) {
   };
 }
 
-async function runSeed(seed: number, reached: Reached): Promise<void> {
+async function runSeed(seed: number) {
+  const reached = { deathsAfterDdl: 0, tasksRewritten: 0, structuresRewritten: 0 };
   const random = seededRandom(seed, "ddl-model");
   const wishes = { ignoredSchema: "private", guardedSchema: random.chance(0.6) ? "vault" : null, keepsDeletedRows: random.chance(0.3) };
   const history = new SchemaHistory(random, wishes, 60);
@@ -140,14 +135,16 @@ async function runSeed(seed: number, reached: Reached): Promise<void> {
     }
   }
   expect(contentsOf(server), "the target is not the source less what the task keeps from it").toEqual(contentsOf(history.expected));
+  return reached;
 }
 
-test("each schema change takes effect once, unless the task keeps it from the target", async () => {
-  const reached: Reached = { deathsAfterDdl: 0, tasksRewritten: 0, structuresRewritten: 0 };
-  for (const seed of seeds({ fixed: 40, fresh: 2 })) {
-    await runSeed(seed, reached).catch((cause: unknown) => {
-      throw new Error(`seed ${seed}: ${repeatCommand(seed, "packages/migration/src/sync/ddl-model.simulation.test.ts")}`, { cause });
-    });
-  }
-  if (process.env["SKEIN_SEED"] === undefined) for (const [what, count] of Object.entries(reached)) expect(count, what).toBeGreaterThan(20);
-});
+test("each schema change takes effect once, unless the task keeps it from the target", () =>
+  runSeeds(
+    {
+      fixed: 40,
+      fresh: 2,
+      file: "packages/migration/src/sync/ddl-model.simulation.test.ts",
+      countsMin: { deathsAfterDdl: 21, tasksRewritten: 21, structuresRewritten: 21 },
+    },
+    runSeed,
+  ));

@@ -1,4 +1,4 @@
-/** What the simulations with servers on a simulated network share. */
+/** What the simulations of migration share. */
 import { simulatedPort } from "@skein/mysql/testing";
 import { repeatCommand, seeds } from "@skein/sim";
 import { expect } from "vitest";
