@@ -3,10 +3,12 @@ import { type CodedError, timeLimit, type World } from "@skein/base";
 import { quoteTable } from "@skein/mysql";
 import { readCatalog } from "../compare/catalog.ts";
 import type { ComparedTable } from "../compare/core/compared-table.ts";
+import { describeDifference } from "../compare/core/rows.ts";
 import { type Scope, scopeOfTask } from "../compare/core/scope.ts";
+import type { Findings } from "../compare/row-comparer.ts";
 import { createServers, type Readers } from "../compare/servers.ts";
 import type { SubtaskConfig } from "../config/subtask-config.ts";
-import { isServerFault } from "../errors.ts";
+import { dmErrors, isServerFault } from "../errors.ts";
 import type { Router } from "../filter/core/router.ts";
 import { isStructureChange } from "../target/target-errors.ts";
 
@@ -60,6 +62,11 @@ export async function compareCopied(
     world.log.info("not all copied rows were compared", { task: config.name, error });
   }
   return warnings;
+}
+
+export function warningOf(id: string, table: ComparedTable, { differences }: Findings): CodedError | null {
+  const [first] = differences;
+  return first === undefined ? null : dmErrors.copiedRowsDiffer([id, differences.length, describeDifference(table, first)]);
 }
 
 function nullWhenChanged(error: unknown): null {

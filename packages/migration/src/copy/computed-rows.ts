@@ -5,12 +5,11 @@
 import type { CodedError } from "@skein/base";
 import type { TableDefinition } from "@skein/mysql";
 import { canBeSampled, isComputedByTarget } from "../compare/core/compared-table.ts";
-import { describeDifference, isOnlyComputed } from "../compare/core/rows.ts";
+import { isOnlyComputed } from "../compare/core/rows.ts";
 import { SampleWindow } from "../compare/core/sample-window.ts";
 import { isSmall, oneStatementRowsMax, RowComparer } from "../compare/row-comparer.ts";
-import { dmErrors } from "../errors.ts";
 import type { Pace } from "../unit.ts";
-import { type CopiedRun, compareCopied, comparingMsMax, type Pass } from "./compare-copied.ts";
+import { type CopiedRun, compareCopied, comparingMsMax, type Pass, warningOf } from "./compare-copied.ts";
 
 export interface CopyTiming {
   /** By the monotonic clock. */
@@ -45,12 +44,11 @@ function passOver(size: "small" | "large", pace: Pace | undefined): Pass {
     if ((await isSmall(servers, table, signal, oneStatementRowsMax)) !== (size === "small")) return null;
     const isWhole = size === "small" || table.hasShortRanges;
     if (!isWhole && !canBeSampled(table)) return null;
-    const { differences } = await new RowComparer(servers).scan(table, signal, {
+    const findings = await new RowComparer(servers).scan(table, signal, {
       sample: isWhole ? undefined : new SampleWindow({ hasAllKeys: true }),
       counts: (found) => isOnlyComputed(table, found),
       betweenRanges: async () => await pace?.(signal),
     });
-    const [first] = differences;
-    return first === undefined ? null : dmErrors.copiedRowsDiffer([id, differences.length, describeDifference(table, first)]);
+    return warningOf(id, table, findings);
   };
 }

@@ -39,11 +39,11 @@ export async function claimDiskFolder(world: World, path: string, sourceId: stri
   };
 
   await disk.makeFolder(own);
-  const others = async () => (await disk.list(path)).filter((name) => name !== claimName && name !== ownerFile(sourceId));
+  const others = async () => (await disk.list(path)).filter((name) => name !== claimName && !isOwnerFile(name));
   for (const name of (await others()).filter(isClaimName)) await discard(name);
   // First, since a folder that has it counts as a whole dump.
   if ((await disk.stat(`${path}/metadata`)) !== null) await discard("metadata");
-  for (const name of await others()) if (!isOwnerFile(name)) await discard(name);
+  for (const name of await others()) await discard(name);
   return {
     write,
     create,

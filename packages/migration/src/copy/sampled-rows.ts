@@ -6,13 +6,13 @@
 import type { CodedError } from "@skein/base";
 import { type Connection, currentPosition, formatPosition, quoteTable } from "@skein/mysql";
 import { type ComparedTable, canBeSampled } from "../compare/core/compared-table.ts";
-import { type Difference, describeDifference, isOnlyComputed } from "../compare/core/rows.ts";
+import { type Difference, isOnlyComputed } from "../compare/core/rows.ts";
 import { SampleWindow } from "../compare/core/sample-window.ts";
 import { isSmall, RowComparer } from "../compare/row-comparer.ts";
 import { countBothSides } from "../compare/row-counts.ts";
 import { type Readers, withSourceConnection } from "../compare/servers.ts";
 import { dmErrors } from "../errors.ts";
-import { compareCopied, comparingMsMax, type Pass } from "./compare-copied.ts";
+import { compareCopied, comparingMsMax, type Pass, warningOf } from "./compare-copied.ts";
 import type { CopyRun, CopyTable } from "./copy-run.ts";
 import { isRead } from "./core/table-state.ts";
 import { overwrittenRows } from "./overwritten-rows.ts";
@@ -78,9 +78,7 @@ async function examine(servers: Readers, id: string, table: ComparedTable, signa
   if (missing !== null || (sample !== undefined && !canBeSampled(table))) return missing;
   // Rows that only the target has are from other sources, or were there before. Generated columns have a comparison of their own.
   const counts = (found: Difference) => found.source.length > 0 && !isOnlyComputed(table, found);
-  const { differences } = await new RowComparer(servers).scan(table, signal, { sample, counts });
-  const [first] = differences;
-  return first === undefined ? null : dmErrors.copiedRowsDiffer([id, differences.length, describeDifference(table, first)]);
+  return warningOf(id, table, await new RowComparer(servers).scan(table, signal, { sample, counts }));
 }
 
 /** A sample would pass over a range that the source has answered wrongly. */

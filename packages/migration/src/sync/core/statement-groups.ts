@@ -120,8 +120,8 @@ export function passingStatements(plan: TablePlan, row: Row): ByteString[] {
 
 export function upsertTail(assigned: readonly PlanColumn[]): ByteString {
   // A server assigns VALUES() of an ENUM or SET by name.
-  const valueOf = ({ sqlName, isNumbered }: PlanColumn) => (isNumbered ? `CAST(VALUES(${sqlName}) AS UNSIGNED)` : `VALUES(${sqlName})`);
-  return ` ON DUPLICATE KEY UPDATE ${assigned.map((column) => `${column.sqlName}=${valueOf(column)}`).join(",")}`;
+  const inserted = ({ sqlName, isNumbered }: PlanColumn) => (isNumbered ? `CAST(VALUES(${sqlName}) AS UNSIGNED)` : `VALUES(${sqlName})`);
+  return ` ON DUPLICATE KEY UPDATE ${assigned.map((column) => `${column.sqlName}=${inserted(column)}`).join(",")}`;
 }
 
 function frame(kind: GroupKind, plan: TablePlan, assigned: readonly PlanColumn[] = []): { head: ByteString; tail: ByteString } {
