@@ -2,9 +2,7 @@
 import { quoteByteString, quoteIdentifier } from "@skein/mysql";
 import type { SubtaskConfig } from "../config/subtask-config.ts";
 import { dmErrors } from "../errors.ts";
-import { hasLongTimestamps } from "../sync/server-defaults.ts";
 import { bytesOf, textLiteral } from "../target/core/meta-tables.ts";
-import { strictMode } from "../target/core/strictness.ts";
 import type { Target } from "../target/target.ts";
 import type { Pace } from "../unit.ts";
 import { textOnlyColumns } from "./core/columns.ts";
@@ -29,8 +27,6 @@ import { insertTail, insertVerb } from "./row-writer.ts";
 import { targetName } from "./structures.ts";
 
 const transactionBytes = 8 * 1024 * 1024;
-/** A time that may be beyond the target's TIMESTAMP range. Only strict mode reports that. */
-const lateTime = /['"](?:203[89]|20[4-9]\d|210\d)-\d\d-\d\d /;
 
 export interface DataFile {
   readonly name: string;
@@ -69,8 +65,6 @@ export async function loadFile(load: FileLoad, file: DataFile, table: LoadedTabl
     extraNames: table.route.extracted.map(({ column }) => quoteIdentifier(bytesOf(column))),
     extraLiterals: table.route.extracted.map(({ value }) => `_utf8mb4${quoteByteString(bytesOf(value))}`),
   };
-  const mayOverflow =
-    config.flavor !== "mysql" && !hasLongTimestamps(target) && table.place.definition.columns.some(({ type }) => type.name === "timestamp");
   const refuse = insertRefusal({ flavor, target }, table.definition, table.place.definition);
   const tail = insertTail(config, table.place, false);
   const doubtsOf = insertDoubts(table, table.place.definition);
@@ -95,9 +89,7 @@ export async function loadFile(load: FileLoad, file: DataFile, table: LoadedTabl
   const commit = async (offset: number) => {
     await dump.confirm();
     const mark = saveOffset(checkpoint, config.sourceId, file, offset);
-    const isStrict = mayOverflow && statements.some((sql) => lateTime.test(sql));
-    const session = table.place.session + (isStrict ? `, SESSION sql_mode = '${strictMode}'` : "");
-    const results = await commitRows(target, table, [session, ...statements, mark], () => load.isProtected(table), {
+    const results = await commitRows(target, table, [table.place.session, ...statements, mark], () => load.isProtected(table), {
       signal,
       wasApplied: async (connection) => {
         const { rows } = await connection.query(

@@ -9,8 +9,9 @@ import {
   typeFacts,
 } from "@skein/mysql";
 import { dmErrors } from "../errors.ts";
+import { hasLongTimestamps } from "../sync/server-defaults.ts";
 import { textOf } from "../target/core/meta-tables.ts";
-import { changesValue, hasHiddenDigits, replacesNull, valuesNotHeld } from "../target/core/strictness.ts";
+import { changesValue, hasHiddenDigits, replacesNull, shortTimestampMax, valuesNotHeld } from "../target/core/strictness.ts";
 import type { CopyRun, CopyTable } from "./copy-run.ts";
 import { listedColumns } from "./core/insert-doubts.ts";
 import { insertedColumns, insertedRows } from "./core/split-sql.ts";
@@ -53,6 +54,7 @@ export function insertRefusal(servers: Servers, source: TableDefinition, target:
     ...ofFamily(column, there),
     ...typeChecks(column, there),
     ...charsetChecks(column, there),
+    ...(hasLongTimestamps(servers.target) ? [] : timestampChecks(column, there)),
     ...(servers.target.flavor === "mariadb" ? bitChecks(column, there) : []),
   ];
   const whole = rowCheck(source.columns, target, checksOf);
@@ -119,6 +121,14 @@ function floatChecks({ type: own }: ColumnDefinition, { name, type: there }: Col
   if (![own, there].every((type) => typeFacts[type.name].family === "float" && type.decimals !== undefined)) return [];
   const errorOf = (value: string | null) => dmErrors.valueChanged([name, `${value} of ${table}`]);
   return [valueCheck(/^/, (value) => hasHiddenDigits(Number(value), own, there), errorOf)];
+}
+
+/** A dump does not say whether its server had times after 2038. */
+function timestampChecks({ type: own }: ColumnDefinition, { name, type: there }: ColumnDefinition): ValueCheck[] {
+  if (own.name !== "timestamp" || there.name !== "timestamp") return [];
+  const late = /(?:203[89]|20[4-9]\d|210\d)-\d\d-\d\d /;
+  const isRefused = (value: string | null) => value !== null && late.test(value) && value > shortTimestampMax;
+  return [valueCheck(late, isRefused, (value) => dmErrors.valueChanged([name, `${value}`]))];
 }
 
 /** A dump has a BIT as bytes, which MariaDB reads as digits. */

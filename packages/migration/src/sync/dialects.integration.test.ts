@@ -166,7 +166,16 @@ describe("between versions", () => {
     await check(mariadb11, mariadb10, { copied: withTime("2038-01-19 03:14:07"), logged: "INSERT INTO t SELECT * FROM t" });
     await check(mariadb11, mariadb10, { copied: tooLate, logged: "", stopsWith: 34019 });
     await check(mariadb11, mariadb10, { copied: "", logged: tooLate, stopsWith: 36104 });
-    await expect(dumpAndLoad(mariadb11, mariadb10, tooLate)).rejects.toMatchObject({ code: 10006 });
+    await expect(dumpAndLoad(mariadb11, mariadb10, tooLate)).rejects.toMatchObject({ code: 36104 });
+  });
+
+  test("a late DATETIME beside a TIMESTAMP does not keep a load from writing an ENUM's error value", async () => {
+    const rows = `SET sql_mode = '', time_zone = '+00:00'; CREATE TABLE t (at TIMESTAMP NULL, until DATETIME, state ENUM('a'));
+      INSERT INTO t VALUES ('2038-01-19 03:14:07', '2099-12-31', 'none')`;
+    await dumpAndLoad(mariadb11, mariadb10, rows);
+    expect(await mariadb10.sql("SELECT UNIX_TIMESTAMP(at) at, until, state + 0 state FROM d.t")).toEqual([
+      { at: "2147483647", until: "2099-12-31 00:00:00", state: "0" },
+    ]);
   });
 
   test("a lenient ALTER that makes such a TIMESTAMP stops the task, in either direction", async () => {
