@@ -13,6 +13,7 @@ import {
   type Value,
 } from "@skein/mysql";
 import { bytesOf } from "../../target/core/meta-tables.ts";
+import { confusesMembers } from "../../target/core/twin-members.ts";
 import { canonicalJson } from "./canonical-json.ts";
 
 export interface ColumnForm {
@@ -39,8 +40,9 @@ export function columnForm(types: readonly ColumnType[], hasJsonTypes = true): C
   if (are("float")) return floatNumber;
   if (are("float", "integer", "decimal")) return mixedNumber(types.slice(0, -1));
   if (are("temporal")) return { ...printed, normalize: isSameType ? null : shortestTime, fromLog: String };
-  // An empty member prints like the invalid value, or like the empty set.
-  if (isSameType && types.every(({ members }) => members?.includes("")) && share(({ members }) => JSON.stringify(members)))
+  // An empty member prints like the invalid value, or like the empty set, and a repair cannot write a twin by its name.
+  const needsNumbers = (type: ColumnType) => type.members?.includes("") === true || confusesMembers(type);
+  if (isSameType && types.some(needsNumbers) && share(({ members }) => JSON.stringify(members)))
     return { ...exactNumber, select: (sql) => `CAST(${sql} AS UNSIGNED)`, fromLog: null, isOrdered: false };
   if (are("json") && hasJsonTypes) return printed;
   if (types.some(({ name }) => name === "json")) return { ...printed, normalize: canonicalJson };

@@ -29,6 +29,7 @@ import {
 import { hasOwnForm } from "../../target/core/definition-differences.ts";
 import { againstDriftSql, mayDrift } from "../../target/core/drifting-doubles.ts";
 import { bytesOf } from "../../target/core/meta-tables.ts";
+import { hasTwins } from "../../target/core/twin-members.ts";
 import type { EncodedColumn } from "./encode-rows.ts";
 import { utcValue } from "./utc-time.ts";
 
@@ -163,13 +164,6 @@ function needsNumbers({ type }: ColumnDefinition, target: ColumnDefinition | und
     type.name === target?.type.name &&
     type.members.every((member, at) => member === target.type.members?.[at])
   );
-}
-
-/** The Unicode collations take ß for ss, and the general ones for s. */
-export function hasTwins(members: readonly string[]): boolean {
-  const { compare } = new Intl.Collator("en", { sensitivity: "base" });
-  const sorted = members.map((member) => member.normalize("NFD").replaceAll(/\p{M}/gu, "").replaceAll(/[sß]+/gi, "s")).sort(compare);
-  return sorted.some((member, at) => at > 0 && compare(member, sorted[at - 1] as string) === 0);
 }
 
 function encodedColumn({ type }: ColumnDefinition, target: ColumnDefinition, isJsonExact: boolean): EncodedColumn {
