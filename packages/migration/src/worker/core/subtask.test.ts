@@ -106,6 +106,11 @@ describe("auto-resume", () => {
     expect(isResumable(dmErrors.dumpGlobalLock([], new Error("Error 1227 (42000): Access denied")))).toBe(false);
   });
 
+  test("resumes a task whose records in the target lost a deadlock, as under a backup's locks", () => {
+    const deadlock = new Error("Error 1213 (40001): Deadlock found when trying to get lock");
+    expect(isResumable(dmErrors.databaseExecute(["the list of added tables"], deadlock))).toBe(true);
+  });
+
   test("leaves a pause that was asked for, a switched-off checker, and hopeless errors alone", () => {
     const state = initialResumeState(config, 0);
     const paused: SubtaskState = { stage: "Paused", result: { isCanceled: true, errors: [error] } };
