@@ -10,6 +10,7 @@ import {
   typeFacts,
 } from "@skein/mysql";
 import { type Computed, conversionsOf } from "./conversions.ts";
+import { readsCurrentDate } from "./current-date.ts";
 
 export function computed(expression: string, type?: Computed["type"]): Computed {
   return { type, generated: { expression, stored: true } };
@@ -144,6 +145,7 @@ export function settingsOf(column: Computed, columns: readonly ColumnDefinition[
   const settings = Object.entries(settingUses)
     .filter(([, use]) => use.test(code.toLowerCase()))
     .map(([setting]) => setting);
-  const parsesDates = inputs.some((input) => conversionsOf(input, columns).parsesDates);
-  return parsesDates ? [...settings, "what sql_mode makes of an invalid date"] : settings;
+  if (inputs.some((input) => conversionsOf(input, columns).parsesDates)) settings.push("what sql_mode makes of an invalid date");
+  if (inputs.some((input) => readsCurrentDate(input, columns))) settings.push("the current date in the session's time zone");
+  return settings;
 }
