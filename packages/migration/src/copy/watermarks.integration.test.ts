@@ -2,6 +2,8 @@
 import { type Connection, openConnection } from "@skein/mysql";
 import { type DatabaseServer, startMariadb, startMysql } from "@skein/servers";
 import { afterAll, beforeAll, describe, expect, test } from "vitest";
+import { catchUp, copyWith } from "../sync/testing/history.ts";
+import { loadCopyState } from "./copy-store.ts";
 import { openSnapshot } from "./snapshot.ts";
 import { lowWatermark, openSource, snapshotPlace } from "./source.ts";
 import { endpoint, never, subtask, world } from "./testing/fixture.ts";
@@ -47,6 +49,23 @@ describe.each([
     const low = await lowWatermark(world, connection, never);
     expect(low.offset < logged || (await visible(connection, 1))).toBe(true);
     await committing;
+  });
+
+  test("a copy that begins while a commit waits gives the target its row", async () => {
+    await using target = await start(world);
+    const config = subtask(server, target, { mode: "all" });
+    // After a wait has timed out, commits no longer wait.
+    const enabled = /\w+_enabled/.exec(semiSync)?.[0];
+    await server.sql(`SET GLOBAL ${enabled} = 0; SET GLOBAL ${enabled} = 1`);
+    const before = await endOfLog();
+    const committing = server.sql("INSERT INTO d.t VALUES (4)");
+    await until(async () => (await endOfLog()) > before);
+    await copyWith(config);
+    await committing;
+    await server.sql(`SET GLOBAL ${enabled} = 0`);
+    await using reader = await openConnection(world, endpoint(target), { mode: "bytes" });
+    await catchUp(config, world, await loadCopyState(reader, config, server.family));
+    expect(await target.sql("SELECT id FROM d.t WHERE id = 4")).toEqual([{ id: "4" }]);
   });
 
   test("reads and snapshots wait for a prepared XA transaction", async () => {

@@ -9,6 +9,9 @@ import { LagMeter } from "./core/lag.ts";
 import type { LogOrder } from "./core/log-order.ts";
 import { type SourceLink, sourceSeconds } from "./source-link.ts";
 
+type Positions = Pick<Applier, "applied" | "flushed" | "oldestPendingMs">;
+type Retries = Pick<Target, "retries">;
+
 const pollMs = 1000;
 /** A position of the source that is older proves nothing: two polls were missed. */
 const lagStaleMs = 2000;
@@ -22,8 +25,8 @@ export class Progress {
   readonly #lag = new LagMeter();
   readonly #startedMs: number;
   #rates = { events: 0, rows: 0, bytes: 0, transactions: 0, rowsPerSecond: 0, bytesPerSecond: 0, transactionsPerSecond: 0, atMs: 0 };
-  #target: Target | null = null;
-  #applier: Applier | null = null;
+  #target: Retries | null = null;
+  #applier: Positions | null = null;
   #last: { applied: Position | null; flushed: Position | null } = { applied: null, flushed: null };
   #master: Position | null = null;
   /** When the source said so, by the local clock; null when it did not answer since. */
@@ -50,7 +53,7 @@ export class Progress {
     this.#startedMs = world.clock.monotonicMs();
   }
 
-  begin(master: Position, target: Target, applier: Applier): void {
+  begin(master: Position, target: Retries, applier: Positions): void {
     this.#master = master;
     this.#target = target;
     this.#firstBinlog = formatPosition(applier.applied);
