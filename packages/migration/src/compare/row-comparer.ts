@@ -26,7 +26,7 @@ export interface CompareLimits {
 export interface ScanOptions {
   /** Other differences are not kept. */
   readonly counts?: (difference: Difference) => boolean;
-  /** Only the rows of this window, and those with the highest keys. */
+  /** Only the rows of this window, its extra keys, and those with the highest keys. */
   readonly sample?: SampleWindow | undefined;
   readonly betweenRanges?: () => Promise<void>;
 }
@@ -91,13 +91,13 @@ export class RowComparer {
     }
   }
 
-  /** The highest keys are usually the rows that replication wrote last. */
+  /** The highest keys are usually the newest rows. */
   async *#sample(table: ComparedTable, window: SampleWindow, signal: AbortSignal): AsyncGenerator<Portion> {
     const isFindable = table.isKeyUnique && table.isKeyIndexed;
     if (table.hasShortRanges)
       for await (const { found, isLast } of this.#byRanges(table, window, signal)) yield { found, isLast: isLast && !isFindable };
     if (!isFindable) return;
-    const listed = new Set<RowKey>();
+    const listed = new Set(window.extraKeys);
     // Without ranges, only the target's own keys lead to rows that the sources lack.
     for (const side of table.hasShortRanges ? table.sources : [...table.sources, table.target]) {
       const share = side === table.target ? sampleKeys : Math.ceil(sampleKeys / table.sources.length);

@@ -35,6 +35,7 @@ import { SequenceStates } from "./core/sequence-states.ts";
 import type { ShadowRows } from "./core/shadow-rows.ts";
 import type { TablePlaces } from "./core/table-places.ts";
 import { TransactionOutline } from "./core/transaction-outline.ts";
+import type { WrittenRows } from "./core/written-rows.ts";
 import type { DefinitionGuard } from "./definition-guard.ts";
 import { type LogHistory, type PreparedRows, type TransactionEnd, xidOf } from "./log-history.ts";
 import type { Progress } from "./progress.ts";
@@ -55,6 +56,8 @@ export interface LogReaderOptions {
   readonly shards?: Pick<SourceShards, "skips"> | null;
   readonly definitions?: Pick<DefinitionGuard, "warn">;
   readonly doubts?: RowDoubts;
+  /** Absent if no rows are compared. */
+  readonly written?: WrittenRows | undefined;
   readonly shadowRows?: ShadowRows;
   readonly places: TablePlaces;
   readonly statements: Pick<Statements, "handle">;
@@ -429,7 +432,7 @@ export class LogReader {
   }
 
   #changeRows(event: RowsEvent, number: number, transaction: Transaction, at: EventPlace, state: TableState): Promise<void> | null {
-    const { applier, guard, order, places, progress, doubts } = this.#options;
+    const { applier, guard, order, places, progress, doubts, written } = this.#options;
     const { action } = event;
     const { rows } = state;
     if (rows === null) return null;
@@ -472,6 +475,7 @@ export class LogReader {
       if (mayBeCopied) doubts?.replayed(plan, run.action);
       else if (mayBeApplied) doubts?.overlapped(plan, run.action);
       else if (guard.isReplay) doubts?.interrupted(plan, isPartial);
+      written?.note(plan, run.action, kept);
       progress.rows += run.action === "update" ? kept.length / 2 : kept.length;
       if (isPartial) {
         applier.addPartialRows(plan, partialChanges(plan, run.action, kept, { omittedColumns: event.omittedColumns, mayBeApplied }), facts);

@@ -10,6 +10,7 @@ import type { CodedError, Logger, World } from "@skein/base";
 import { currentPosition, logOwner, type Position } from "@skein/mysql";
 import { listTables, type Pairing, readCatalog } from "../compare/catalog.ts";
 import { type LogMark, markOf } from "../compare/change-log.ts";
+import { keysOfRows } from "../compare/core/changes.ts";
 import { bySourceKey, type ComparedTable, canBeSampled, nameOf } from "../compare/core/compared-table.ts";
 import { describeDifference } from "../compare/core/rows.ts";
 import { SampleWindow } from "../compare/core/sample-window.ts";
@@ -27,6 +28,7 @@ import { comparedKey, surplusKey } from "../target/row-warning-store.ts";
 import type { Target } from "../target/target.ts";
 import type { AlteredTable, ComparisonQueue } from "./core/altered-tables.ts";
 import type { FilterEffects } from "./core/filter-effects.ts";
+import type { WrittenRows } from "./core/written-rows.ts";
 import { mayHaveOthersRows } from "./others-rows.ts";
 import type { RowWarnings } from "./row-warnings.ts";
 import type { Tables } from "./tables.ts";
@@ -37,6 +39,7 @@ export interface RowGuardOptions {
   readonly config: SubtaskConfig;
   readonly subtasks: TaskSubtasks | undefined;
   readonly altered: ComparisonQueue;
+  readonly written: WrittenRows;
   readonly warnings: RowWarnings;
   readonly target: Target;
   readonly isOtherFamily: boolean;
@@ -134,6 +137,7 @@ export class RowGuard {
     const byId = new Map(pairings.map((pairing) => [pairing.id, pairing]));
     // A statement that ran while the definitions were read has now replaced its tables' marks.
     await this.#caughtUp(servers, signal);
+    if (isPass) this.#sampleWritten(pairings);
     let restedMs = world.clock.monotonicMs();
     for (const [id, marks] of byTarget) {
       if (world.clock.monotonicMs() - restedMs > stretchMs) {
@@ -147,6 +151,14 @@ export class RowGuard {
       await this.#report(id, finding, signal);
       this.#turns.get(id)?.window.moveOn();
       if (isCurrent()) altered.remove(marks);
+    }
+  }
+
+  #sampleWritten(pairings: readonly Pairing[]): void {
+    const rowsOf = this.#options.written.take();
+    for (const { id, table } of pairings) {
+      const keys = table?.sources.flatMap((side) => keysOfRows(table, side, rowsOf(side.definition)) ?? []) ?? [];
+      if (keys.length > 0) this.#turnsOf(id).window.extraKeys = keys;
     }
   }
 

@@ -40,6 +40,7 @@ import type { Operators } from "./core/operators.ts";
 import { PositionGuard } from "./core/position-guard.ts";
 import { ShadowRows } from "./core/shadow-rows.ts";
 import { TemporaryTables } from "./core/temporary-tables.ts";
+import { WrittenRows } from "./core/written-rows.ts";
 import { DefinitionGuard } from "./definition-guard.ts";
 import { checkEarlierCopy } from "./earlier-copy.ts";
 import { type OperatorCommand, operatorsOf, runOperatorCommand, withPlace } from "./error-commands.ts";
@@ -141,6 +142,7 @@ class Syncer implements SyncUnit {
   #reader: LogReader | null = null;
   #shards: SourceShards | null = null;
   #rowGuard: RowGuard | null = null;
+  readonly #written = new WrittenRows();
   #isStopAsked = false;
   #hasFailed = false;
   #ended: Promise<void> = Promise.resolve();
@@ -488,6 +490,7 @@ class Syncer implements SyncUnit {
       shards,
       definitions: this.#definitions,
       doubts,
+      written: altered === null ? undefined : this.#written,
       shadowRows,
       places: structures.places,
       statements,
@@ -517,7 +520,9 @@ class Syncer implements SyncUnit {
     const replication = { ...names, tracked, target, filter, tables, filterRisks, hasApplied, sharesSchemas };
     const watched = { world, log, config, subtasks, warnings, target, router, filterEffects, tables, hasApplied, pace, ...keptRows };
     const rowGuard =
-      altered === null ? null : new RowGuard({ ...watched, altered, isOtherFamily: flavor !== target.flavor }, this.#rowGuard);
+      altered === null
+        ? null
+        : new RowGuard({ ...watched, altered, written: this.#written, isOtherFamily: flavor !== target.flavor }, this.#rowGuard);
     this.#rowGuard = rowGuard;
     const guards = [
       async (s: AbortSignal) => {

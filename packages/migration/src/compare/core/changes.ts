@@ -120,8 +120,13 @@ function loggedKeys(watcher: Watcher, event: RowsEvent): RowKey[] | null {
   const { table } = watcher.pairing;
   if (side === null || table === null) return null;
   const rows = unlessCoded(() => decoderOf(watcher, side, event.table).decodePartial(event));
+  return rows === null ? null : keysOfRows(table, side, rows);
+}
+
+/** For rows as the binlog has them. Null if they lack a column of the key. */
+export function keysOfRows(table: ComparedTable, side: Side, rows: readonly Partial<Row>[]): RowKey[] | null {
   const indexes = table.key.map((at) => (side.columns[at] as SideColumn).index);
-  if (rows === null || rows.some((row) => indexes.some((index) => index >= 0 && row[index] === undefined))) return null;
+  if (rows.some((row) => indexes.some((index) => index >= 0 && row[index] === undefined))) return null;
   return rows.map((row) => loggedKey(table, side, row));
 }
 
@@ -131,7 +136,7 @@ function decoderOf(watcher: Watcher, side: Side, map: TableMap): RowDecoder {
   return watcher.compiled.decoder;
 }
 
-function loggedKey(table: ComparedTable, side: Side, row: Row): RowKey {
+function loggedKey(table: ComparedTable, side: Side, row: Partial<Row>): RowKey {
   const values = table.key.map((at) => {
     const { index, type, constant } = side.columns[at] as SideColumn;
     const value = constant ?? row[index] ?? null;

@@ -1,10 +1,12 @@
 /** The part of a large table that a sample covers. It moves on between samples, so that every row has its turn. */
 import type { ComparedTable } from "./compared-table.ts";
-import type { TextRow } from "./rows.ts";
+import type { RowKey, TextRow } from "./rows.ts";
 
 export class SampleWindow {
   /** Where rows are looked up by their keys, it covers all that the source has. */
   readonly hasAllKeys: boolean;
+  /** Rows outside the window that this turn covers too. */
+  extraKeys: readonly RowKey[] = [];
   #order = "";
   #after: TextRow | null = null;
   #end: TextRow | null = null;
@@ -35,5 +37,6 @@ export class SampleWindow {
     this.#after = this.#end;
     this.#turn = this.#end === null ? 0 : this.#turn + 1;
     this.#end = null;
+    this.extraKeys = [];
   }
 }
