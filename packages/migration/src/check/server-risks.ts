@@ -1,6 +1,6 @@
 /** What an application has in its source and will miss in the target, whichever table it uses. */
 import type { CodedError } from "@skein/base";
-import { type Connection, quoteIdentifier, quoteTable, type TableDefinition } from "@skein/mysql";
+import { type Connection, type DdlDialect, quoteIdentifier, quoteTable, type TableDefinition } from "@skein/mysql";
 import { takesSequences } from "../copy/core/row-rules.ts";
 import { listTables } from "../copy/source.ts";
 import { dmErrors } from "../errors.ts";
@@ -29,9 +29,9 @@ export async function serverRisks(
   for (const { subtask, connection } of ignoresCase(targetDefaults) ? [] : sources)
     if (ignoresCase(await readServerDefaults(connection, signal))) risks.push(dmErrors.caseSensitiveTarget([subtask.sourceId]));
   for (const source of takesSequences(target) ? [] : sources) risks.push(...(await omittedSequences(source, signal)));
-  for (const source of target.flavor === "mariadb" ? [] : sources) risks.push(...(await omittedComments(source, signal)));
   const collations = [...created.flatMap(collationsOf), ...schemas.map(({ collation }) => collation)];
   const dialect = target.isTiDB ? "tidb" : target.flavor;
+  for (const source of sources) risks.push(...(await omittedOptions(source, dialect, signal)));
   risks.push(...collationRisks(collations, dialect, await knownCollations(target, signal)));
   // Within a family, a table is created by its own text.
   return sources.every(({ connection }) => connection.flavor === dialect) ? risks : [...risks, ...storageRisks(created, dialect)];
@@ -44,12 +44,20 @@ async function omittedSequences({ subtask, connection }: Source, signal: AbortSi
     .map(({ schema, table }) => dmErrors.sequenceOmitted([quoteTable(schema, table)]));
 }
 
-async function omittedComments({ subtask, connection }: Source, signal: AbortSignal): Promise<CodedError[]> {
+/** Each family has one of these columns, and older versions have neither. */
+const schemaOptions = [
+  { column: "SCHEMA_COMMENT", isSet: /./s, option: "the comment" },
+  { column: "DEFAULT_ENCRYPTION", isSet: /^YES$/, option: "ENCRYPTION='Y'" },
+];
+
+async function omittedOptions({ subtask, connection }: Source, dialect: DdlDialect, signal: AbortSignal): Promise<CodedError[]> {
+  if (connection.flavor === dialect) return [];
   const { filter } = selectionOf(subtask);
-  // Only MariaDB 10.5 and later have the column.
-  const { columns, rows } = await connection.query("SELECT * FROM information_schema.SCHEMATA", signal);
-  const [name = -1, comment = -1] = ["SCHEMA_NAME", "SCHEMA_COMMENT"].map((wanted) => columns.findIndex((each) => each.name === wanted));
-  return rows
-    .filter((row) => (row[comment] ?? "") !== "" && filter.schemaAllowed(row[name] ?? ""))
-    .map((row) => dmErrors.storageDiffers([quoteIdentifier(row[name] ?? ""), "the comment of the schema is left out"]));
+  const schemas = await connection.queryObjects("SELECT * FROM information_schema.SCHEMATA", signal);
+  return schemas.flatMap((schema) => {
+    const name = schema["SCHEMA_NAME"] ?? "";
+    return (filter.schemaAllowed(name) ? schemaOptions : [])
+      .filter(({ column, isSet }) => isSet.test(schema[column] ?? ""))
+      .map(({ option }) => dmErrors.storageDiffers([quoteIdentifier(name), `${option} of the schema is left out`]));
+  });
 }

@@ -420,6 +420,12 @@ test("MariaDB's sequences, comments on databases, JSON and newest collations are
   expect(report).toContain("utf8mb4_uca1400_ai_ci gets utf8mb4_0900_ai_ci");
 });
 
+test("a database whose new tables would no longer be encrypted is named by the precheck", async () => {
+  const config = await prepare(mysql9, mariadb11, { copied: "ALTER DATABASE d ENCRYPTION 'Y'", logged: "DO 0" });
+  const { text } = await checkTask(world, [{ ...config, mode: "all", name: "fresh" }]);
+  expect(text).toContain("`d` differently: ENCRYPTION='Y' of the schema is left out");
+});
+
 test.each([
   ["MariaDB", "ALTER TABLE t ENGINE MyISAM", () => [mariadb10, mariadb11] as const],
   ["MySQL", "INSERT t (id) VALUES (2)", () => [mariadb11, mysql8] as const],
