@@ -4,7 +4,7 @@ import type { CodedError } from "@skein/base";
 import type { Connection, TableDefinition } from "@skein/mysql";
 import { losesJsonTypes } from "../sync/server-defaults.ts";
 import type { FilterRisks } from "./core/filter-risks.ts";
-import { unloggedRisks, versionRisks } from "./core/generated-risks.ts";
+import { regexRisks, unloggedRisks, versionRisks } from "./core/generated-risks.ts";
 import { fullTextRisks, keyOrderRisks, memberCascadeRisks, staleDeleteRisks, virtualIndexRisks } from "./core/missed-cascades.ts";
 import { cascadeRisks, checkedKeyRisks, jsonRisks, partitionRisks, valueRisks } from "./core/value-risks.ts";
 import { unknownZoneRisks } from "./unknown-zones.ts";
@@ -55,6 +55,7 @@ export async function definitionRisks(
   return [
     ...valueRisks(own, there, target.isTiDB, flavor !== target.flavor),
     ...(hasMysql ? partitionRisks(own, there) : []),
+    ...(flavor === "mariadb" && target.flavor === "mariadb" ? regexRisks(own, there) : []),
     ...(await unknownZoneRisks(target, there ?? own, signal)),
   ];
 }

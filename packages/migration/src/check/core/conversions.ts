@@ -25,6 +25,8 @@ export interface Conversions {
   readonly dependsOnVersion: boolean;
   /** It compares text whose collation is a default of the server or the session, since no column or COLLATE gives one. */
   readonly comparesByDefault: boolean;
+  /** It prints a date by a format that is not a literal, and so may have the name of a month or day. */
+  readonly computesFormat: boolean;
 }
 
 const numbers: readonly Kind[] = ["integer", "decimal", "computed", "float"];
@@ -106,7 +108,8 @@ export function conversionsOf({ type, generated }: Computed, columns: readonly C
     if (generated !== undefined) walk.store(parseFilter(bytesOf(generated.expression)), type);
   } catch (error) {
     if (!(error instanceof ExpressionError)) throw error;
-    return { arePortable: false, parsesDates: moments.includes(kindOfType(type)), dependsOnVersion: false, comparesByDefault: false };
+    const parsesDates = moments.includes(kindOfType(type));
+    return { arePortable: false, parsesDates, dependsOnVersion: false, comparesByDefault: false, computesFormat: false };
   }
   return walk;
 }
@@ -116,6 +119,7 @@ class Walk {
   parsesDates = false;
   dependsOnVersion = false;
   comparesByDefault = false;
+  computesFormat = false;
   readonly #columns: readonly ColumnDefinition[];
 
   constructor(columns: readonly ColumnDefinition[]) {
@@ -173,6 +177,7 @@ class Walk {
     const kinds = args.map((arg) => this.#kind(arg));
     const [first = "null", second = "null"] = kinds;
     if (mixesTimes(name, kinds) || isChangedTextCall(name, args) || extractsDayAndTime(name, args)) this.dependsOnVersion = true;
+    if (/^(?:date_format|from_unixtime)$/.test(name) && (args[1]?.kind ?? "literal") !== "literal") this.computesFormat = true;
     if (isUnportableCall(name, args)) this.#unknown();
     if (hasDisputedEdge(name, args)) this.#differsEverywhere();
     if (name === "date_add" || name === "date_sub") {

@@ -135,9 +135,10 @@ export function isVolatile(column: ColumnDefinition, columns: readonly ColumnDef
 export function settingsOf(column: Computed, columns: readonly ColumnDefinition[]): string[] {
   const inputs = [column, ...inputsOf(column, columns)];
   let code = "";
-  for (const { generated } of inputs) {
-    if (generated === undefined) continue;
-    const { expression } = generated;
+  for (const input of inputs) {
+    if (input.generated === undefined) continue;
+    const { expression } = input.generated;
+    if (conversionsOf(input, columns).computesFormat) code += " %name";
     // Of quoted text, only a date format with the name of a month or day matters.
     const formatsDates = /\b(?:date_format|from_unixtime)\(/i.test(expression);
     code += ` ${expression.replaceAll(quotedText, (text) => (formatsDates && /%[MWab]/.test(text) ? "%name" : ""))}`;

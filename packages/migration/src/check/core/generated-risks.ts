@@ -9,6 +9,7 @@ import {
   dateLiteral,
   dependsOnCharset,
   dependsOnZone,
+  inputsOf,
   isExpression,
   isPortable,
   mentions,
@@ -82,6 +83,17 @@ export function versionRisks(
     ...columns.filter(hasChanged).map(({ name }) => dmErrors.familyDependentColumn([`${table}.${quoteIdentifier(name)}`])),
     ...writes.map((part) => dmErrors.writesMayDiffer([table, part])),
   ];
+}
+
+/** Within MariaDB, which alone has this setting. Between families, regular expressions have a warning of their own. */
+export function regexRisks(source: TableDefinition, existing: TableDefinition | null): CodedError[] {
+  const target = existing ?? source;
+  const matches = (column: Computed) => /\s(?:regexp|rlike)\s|\bregexp_\w+\(/i.test(codeOf(column));
+  return target.columns
+    .filter((column) => isPersisted(column, target) && [column, ...inputsOf(column, target.columns)].some(matches))
+    .map(({ name }) =>
+      dmErrors.settingDependentColumn([`${quoteTable(source.schema, source.name)}.${quoteIdentifier(name)}`, "default_regex_flags"]),
+    );
 }
 
 const codeOf = ({ generated }: Computed): string => generated?.expression.replaceAll(quotedText, "") ?? "";

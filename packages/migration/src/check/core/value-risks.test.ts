@@ -1,6 +1,6 @@
 import { mapCollation, parseCreateTable } from "@skein/mysql";
 import { expect, test } from "vitest";
-import { unloggedRisks, versionRisks } from "./generated-risks.ts";
+import { regexRisks, unloggedRisks, versionRisks } from "./generated-risks.ts";
 import { jsonRisks, partitionRisks, valueRisks } from "./value-risks.ts";
 
 function codes(columns: string, isTiDB = false, isOtherFamily = false): number[] {
@@ -11,14 +11,19 @@ function codes(columns: string, isTiDB = false, isOtherFamily = false): number[]
   return valueRisks(table, null, isTiDB, isOtherFamily).map(({ code }) => code);
 }
 
-test.each(["`a` / 3", "week(`d`)", "extract(week from `d`)", "monthname(`d`)", "date_format(`d`,'%M')", "aes_encrypt(`a`,'k')"])(
-  "%s depends on a setting",
-  (sql) => {
-    expect(codes(`g TEXT AS (${sql}) STORED`)).toEqual([26104]);
-    expect(codes(`g TEXT AS (${sql})`)).toEqual([]);
-    expect(codes(`g TEXT AS (${sql}), h TEXT AS (\`g\`) STORED`)).toEqual([26104]);
-  },
-);
+test.each([
+  "`a` / 3",
+  "week(`d`)",
+  "extract(week from `d`)",
+  "monthname(`d`)",
+  "date_format(`d`,'%M')",
+  "date_format(`d`,`a`)",
+  "aes_encrypt(`a`,'k')",
+])("%s depends on a setting", (sql) => {
+  expect(codes(`g TEXT AS (${sql}) STORED`)).toEqual([26104]);
+  expect(codes(`g TEXT AS (${sql})`)).toEqual([]);
+  expect(codes(`g TEXT AS (${sql}), h TEXT AS (\`g\`) STORED`)).toEqual([26104]);
+});
 
 test.each(["concat(`a`,'/')", "week(`d`,3)", "date_format(`d`,'%Y/%m')"])("%s depends on none", (sql) => {
   expect(codes(`g TEXT AS (${sql}) STORED`)).toEqual([]);
@@ -278,4 +283,11 @@ test.each([
   const table = parseCreateTable(sql, { flavor: "mysql", schema: "d" });
   expect(valueRisks(table, null, false, true).map(({ code }) => code)).toEqual(expected);
   expect(valueRisks(table, null, false, false)).toEqual([]);
+});
+
+test("a stored or indexed match of a regular expression depends on MariaDB's flags", () => {
+  const columns = `s TEXT, a INT AS (\`s\` regexp 'a.b') STORED, b TEXT AS (regexp_substr(\`s\`,'^a')), c TEXT AS (\`b\`) STORED,
+    d TEXT AS (concat(\`s\`,' regexp ')) STORED`;
+  const table = parseCreateTable(`CREATE TABLE t (${columns})`, { flavor: "mariadb", schema: "d" });
+  expect(regexRisks(table, null).map(({ detail }) => /`(\w)` may depend on default_regex_flags/.exec(detail)?.[1])).toEqual(["a", "c"]);
 });
