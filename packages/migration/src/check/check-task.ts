@@ -34,7 +34,7 @@ import { dumperProblems, unevenSelection } from "./dumper-settings.ts";
 import { nativeReplicationRisks } from "./native-replication.ts";
 import { ownSourceFaults } from "./own-source.ts";
 import { ownSqlProblems } from "./own-sql.ts";
-import { replicatedChangeProblems } from "./replicated-changes.ts";
+import { failedStatementRisks, replicatedChangeProblems } from "./replicated-changes.ts";
 import { findLoops } from "./replication-loops.ts";
 import { checkRowImages, readTablePairs } from "./row-image-check.ts";
 import { collidingKeys } from "./shard-keys.ts";
@@ -459,6 +459,7 @@ function structureItems(
           problems.unshift(...faults.flatMap(({ message }) => fail(message)));
           ofTask.unshift(...loops.risks);
           if (subtask.mode !== "dump") ofTask.unshift(...(await nativeReplicationRisks(subtask.sourceId, connection, target, signal)));
+          if (replicates) ofTask.push(...(await failedStatementRisks(source, signal)));
           problems.unshift(...(await ownSqlProblems(source, target, signal)));
           if (subtask.mode === "all") problems.unshift(...unevenSelection(source));
           if (isCopying) problems.unshift(...(await dumperProblems(source, target, signal)));

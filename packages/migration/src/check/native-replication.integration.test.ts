@@ -47,3 +47,19 @@ test.each([
   await replica.sql("STOP REPLICA");
   expect(await codes(replica, primary)).toEqual([]);
 });
+
+test("a MariaDB replica as the source is warned of if a table has no transactions", async () => {
+  const settings = { "log-slave-updates": "1" };
+  await using primary = await startMariadb(world, { serverId: 1 });
+  await using replica = await startMariadb(world, { serverId: 2, settings });
+  await using target = await startMariadb(world, { serverId: 3 });
+  await follow(replica, primary);
+  const report = async (mode: "all" | "full") => (await checkTask(world, [testSubtask(replica, target, { blockAllowList, mode })])).text;
+  await replica.sql("CREATE TABLE d.safe (id INT PRIMARY KEY)");
+  expect(await report("all")).not.toContain("26163");
+  await replica.sql("CREATE TABLE d.plain (id INT PRIMARY KEY) ENGINE=MyISAM");
+  expect(await report("all")).toMatch(/26163.*`d`.`plain`/);
+  expect(await report("full")).not.toContain("26163");
+  await replica.sql("STOP REPLICA");
+  expect(await report("all")).not.toContain("26163");
+});

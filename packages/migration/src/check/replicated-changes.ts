@@ -1,14 +1,24 @@
 /** A replica or a Galera node leaves other servers' changes out of its binlog unless `log_slave_updates` is on. */
-import { type Connection, MysqlServerError } from "@skein/mysql";
+import type { CodedError } from "@skein/base";
+import { type Connection, MysqlServerError, quoteTable } from "@skein/mysql";
+import { hasRowsWithoutTransactions } from "../copy/core/row-rules.ts";
+import { dmErrors } from "../errors.ts";
 import { refusalIn } from "../target/target-errors.ts";
 import type { CheckProblem } from "./core/report.ts";
-import { variable } from "./source-facts.ts";
+import { type Source, variable } from "./source-facts.ts";
 
 export async function replicatedChangeProblems(source: Connection, signal: AbortSignal): Promise<CheckProblem[]> {
   const role = await unloggedReplicaRole(source, signal);
   const problem = "log_slave_updates is OFF, so its binlog lacks the changes that it receives; set it to ON";
   if (role === "receiving") return [{ severity: "fail", short_error: `the source replicates from another server, and ${problem}` }];
   return role === "resting" ? [{ severity: "warn", short_error: `the source has been a replica, and ${problem} if it still is one` }] : [];
+}
+
+/** It repeats a primary's statement that failed halfway, keeps the same rows, and logs none of them. */
+export async function failedStatementRisks({ subtask, connection, tables }: Source, signal: AbortSignal): Promise<CodedError[]> {
+  const first = tables.find(({ definition }) => definition !== null && hasRowsWithoutTransactions(definition));
+  if (first === undefined || connection.flavor !== "mariadb" || (await visibleRole(connection, signal)) !== "receiving") return [];
+  return [dmErrors.unloggedFailures([subtask.sourceId, quoteTable(first.schema, first.table)])];
 }
 
 type Role = "receiving" | "resting" | "primary";

@@ -268,6 +268,12 @@ export const commonErrors = {
       `the target's account cannot see whether existing tables such as ${table} have triggers, which may change migrated rows`,
     "Please grant it `TRIGGER` on the migrated databases, or make sure that these tables have none. `mysqldump` includes them by default.",
   ),
+  unloggedFailures: check(
+    26163,
+    (source: string, table: string) =>
+      `source ${source} is a MariaDB replica, which may not log what a failed statement has changed in tables without transactions, such as ${table}`,
+    "Please set `binlog_format = ROW` in its primary, or convert these tables to InnoDB. Otherwise run `validation repair --all-rows` before you switch over.",
+  ),
   targetEvent: check(
     26137,
     (event: string) => `the target's event ${event} may change migrated rows, or repeat the work of the source's, while it is enabled`,
