@@ -264,7 +264,8 @@ class Walk {
     this.arePortable = false;
     if (moments.includes(to) && !moments.includes(from) && !/^(?:time|year|other)$/.test(from)) this.parsesDates = true;
     const convertsYear = (from === "year" && moments.includes(to)) || (to === "year" && moments.includes(from));
-    if ((from === "computed" && to === "text") || convertsYear) this.dependsOnVersion = true;
+    const mixesNumber = (from === "date" && numbers.includes(to)) || (to === "time" && (from === "year" || numbers.includes(from)));
+    if ((from === "computed" && to === "text") || convertsYear || mixesNumber) this.dependsOnVersion = true;
   }
 
   /** Between families, and between series of MySQL. */
@@ -329,6 +330,10 @@ function extractsDayAndTime(name: string, [unit]: readonly Ast.Expression[]): bo
 function mixesTimes(name: string, kinds: readonly Kind[]): boolean {
   const [first, second = "time"] = kinds;
   if (name === "from_days") return true;
+  const hasNumber = kinds.some((kind) => kind === "year" || numbers.includes(kind));
+  if (/^(?:time|time_to_sec|microsecond|weekofyear|last_day|to_seconds|timestampdiff)$/.test(name)) return hasNumber;
+  if (name === "yearweek") return first === "year" || numbers.includes(first as Kind);
+  if (name === "greatest" || name === "least") return hasNumber && kinds.some((kind) => kind === "time" || moments.includes(kind));
   if (/^(?:timediff|addtime|subtime|timestamp|time_format|extract)$/.test(name) && kinds.includes("text")) return true;
   if (name === "timediff") return first !== second || first === "date";
   if (!/^(?:addtime|subtime|timestamp)$/.test(name)) return false;

@@ -291,3 +291,16 @@ test("a stored or indexed match of a regular expression depends on MariaDB's fla
   const table = parseCreateTable(`CREATE TABLE t (${columns})`, { flavor: "mariadb", schema: "d" });
   expect(regexRisks(table, null).map(({ detail }) => /`(\w)` may depend on default_regex_flags/.exec(detail)?.[1])).toEqual(["a", "c"]);
 });
+
+test.each([
+  ["BIGINT AS (`d`)", 1],
+  ["TIME AS (cast(`n` as time))", 1],
+  ["DATE AS (last_day(`n`))", 1],
+  ["DATE AS (greatest(`d`,0))", 1],
+  ["INT AS (yearweek(`d`,1))", 0],
+  ["INT AS (greatest(`n`,0))", 0],
+])("%s mixes numbers and times, which series of MySQL do differently: %i", (column, count) => {
+  const table = parseCreateTable(`CREATE TABLE t (d DATE, n INT, g ${column} STORED)`, { flavor: "mysql", schema: "d" });
+  const server = (serverVersion: string) => ({ flavor: "mysql", serverVersion, isTiDB: false }) as const;
+  expect(versionRisks(table, null, server("8.0.33"), server("9.7.4"))).toHaveLength(count);
+});
