@@ -1,10 +1,11 @@
 /** What an application has in its source and will miss in the target, whichever table it uses. */
 import type { CodedError } from "@skein/base";
 import { type Connection, type DdlDialect, quoteIdentifier, quoteTable, type TableDefinition } from "@skein/mysql";
-import { takesSequences } from "../copy/core/row-rules.ts";
+import { hasRowsWithoutTransactions, takesSequences } from "../copy/core/row-rules.ts";
 import { listTables } from "../copy/source.ts";
 import { dmErrors } from "../errors.ts";
 import { selectionOf } from "../filter/core/table-selection.ts";
+import { galeraCluster } from "../relay/source-log.ts";
 import { readServerDefaults, type ServerDefaults } from "../sync/server-defaults.ts";
 import { collationRisks, collationsOf } from "./core/collation-risks.ts";
 import { storageRisks } from "./core/storage-risks.ts";
@@ -29,6 +30,9 @@ export async function serverRisks(
   for (const { subtask, connection } of ignoresCase(targetDefaults) ? [] : sources)
     if (ignoresCase(await readServerDefaults(connection, signal))) risks.push(dmErrors.caseSensitiveTarget([subtask.sourceId]));
   for (const source of takesSequences(target) ? [] : sources) risks.push(...(await omittedSequences(source, signal)));
+  const local = target.isTiDB ? undefined : created.find(hasRowsWithoutTransactions);
+  if (local !== undefined && (await galeraCluster(target, signal)) !== null)
+    risks.push(dmErrors.nodeLocalTables([quoteTable(local.schema, local.name)]));
   const collations = [...created.flatMap(collationsOf), ...schemas.map(({ collation }) => collation)];
   const dialect = target.isTiDB ? "tidb" : target.flavor;
   for (const source of sources) risks.push(...(await omittedOptions(source, dialect, signal)));

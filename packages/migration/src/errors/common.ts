@@ -274,6 +274,12 @@ export const commonErrors = {
       `source ${source} is a MariaDB replica, which may not log what a failed statement has changed in tables without transactions, such as ${table}`,
     "Please set `binlog_format = ROW` in its primary, or convert these tables to InnoDB. Otherwise run `validation repair --all-rows` before you switch over.",
   ),
+  nodeLocalTables: check(
+    26164,
+    (table: string) =>
+      `the target is a Galera cluster, so the rows of tables without transactions, such as ${table}, may reach only one node`,
+    "Please create these tables in the target with `ENGINE=InnoDB` first.",
+  ),
   targetEvent: check(
     26137,
     (event: string) => `the target's event ${event} may change migrated rows, or repeat the work of the source's, while it is enabled`,

@@ -23,7 +23,7 @@ import {
 } from "@skein/mysql";
 import { logsReceived, replicatedChangeProblems } from "../check/replicated-changes.ts";
 import { dmErrors, isServerFault } from "../errors.ts";
-import { createdSecondsOf, galeraCluster, landmarkOf, readSourceLog, type SourceLog } from "../relay/source-log.ts";
+import { createdSecondsOf, landmarkOf, readSourceLog, type SourceLog } from "../relay/source-log.ts";
 import type { Landmark } from "../target/checkpoint-store.ts";
 import { isWithoutBinlog } from "../target/target-errors.ts";
 import { isLaterFile } from "./core/binlog-names.ts";
@@ -74,11 +74,15 @@ export class LogWatch {
     const now = await landmarkOf(world, log, signal);
     if (now === undefined) return;
     const beyond = watermarks.filter((mark) => comparePositions(mark, { file: now.file, offset: now.sizeBytes, gtidSet: null }) > 0);
-    if (known?.owner === log.owner)
-      await this.#refuseReuse(await this.#outsideLog(log, known, now, watermarks, signal), log, "before", signal);
+    const outside = known?.owner === log.owner ? await this.#outsideLog(log, known, now, watermarks, signal) : [];
+    await this.#refuseReuse(outside, log, "before", signal);
     await this.#refuseReuse(beyond, log, "through", signal);
     // Before the new landmark is kept, since no later run notices the change.
     if (known?.owner === log.owner) {
+      if (outside.length > 0 && (await this.#isGaleraNode(signal)))
+        this.#options.warnings.raise("replaced", () =>
+          dmErrors.sourceReplaced([log.owner, `${log.owner} (a Galera node with other files)`]),
+        );
       await this.#warnOfReceived(known, log, signal);
       const crashed = await fileOfLossyCrash(world, log, known, this.#options.isMigrated, signal);
       if (crashed !== null) this.#options.warnings.raise("crashed", () => dmErrors.sourceCrashed([crashed]));
@@ -159,7 +163,7 @@ export class LogWatch {
   async #warnOfFailover(known: Landmark, log: SourceLog, watermarks: readonly Position[], signal: AbortSignal): Promise<void> {
     const { world, endpoint, warnings } = this.#options;
     await using source = await openConnection(world, endpoint, { mode: "text", signal });
-    if ((await galeraCluster(source, signal)) === null) warnings.raise("replaced", () => dmErrors.sourceReplaced([known.owner, log.owner]));
+    warnings.raise("replaced", () => dmErrors.sourceReplaced([known.owner, log.owner]));
     // The copy has brought transactions that replication has yet to pass.
     const sets = [this.#options.applied(), ...watermarks].flatMap(({ gtidSet }) => gtidSet ?? []);
     if (log.flavor !== "mysql" || sets.length === 0) return;
@@ -221,11 +225,15 @@ export class LogWatch {
    * servers keep their meaning.
    */
   async #reuses(positions: readonly Position[], log: SourceLog, part: LogPart, signal: AbortSignal): Promise<boolean> {
-    const source = await this.#options.source.get(signal);
-    // The nodes of a Galera cluster may share a server id, and each has its own files.
-    if ((await source.query("SHOW GLOBAL VARIABLES LIKE 'wsrep_on'", signal)).rows[0]?.[1] === "ON") return false;
-    const spent = await spentGtids(source, log, part, signal);
+    if (await this.#isGaleraNode(signal)) return false;
+    const spent = await spentGtids(await this.#options.source.get(signal), log, part, signal);
     return positions.some(({ gtidSet }) => gtidSet !== null && hasOwn(gtidSetSubtract(gtidSet, spent), log.owner));
+  }
+
+  /** The nodes of a cluster may share a server id. Each has its own files, and may give a transaction its own GTID. */
+  async #isGaleraNode(signal: AbortSignal): Promise<boolean> {
+    const source = await this.#options.source.get(signal);
+    return (await source.query("SHOW GLOBAL VARIABLES LIKE 'wsrep_on'", signal)).rows[0]?.[1] === "ON";
   }
 }
 
