@@ -33,6 +33,10 @@ export async function logsReceived(source: Connection, signal: AbortSignal): Pro
   return !settings.includes("OFF");
 }
 
+export async function isGaleraNode(server: Connection, signal: AbortSignal): Promise<boolean> {
+  return (await variable(server, "wsrep_on", signal)) === "ON";
+}
+
 export function replicaRole(server: Connection, signal: AbortSignal): Promise<Role> {
   return server.flavor === "mariadb" ? mariadbRole(server, signal) : mysqlRole(server, signal);
 }
@@ -40,7 +44,7 @@ export function replicaRole(server: Connection, signal: AbortSignal): Promise<Ro
 /** SHOW SLAVE STATUS would need a further privilege. */
 async function mariadbRole(source: Connection, signal: AbortSignal): Promise<Role> {
   const { rows } = await source.query("SHOW GLOBAL STATUS LIKE 'Slaves_running'", signal);
-  if (Number(rows[0]?.[1]) > 0 || (await variable(source, "wsrep_on", signal)) === "ON") return "receiving";
+  if (Number(rows[0]?.[1]) > 0 || (await isGaleraNode(source, signal))) return "receiving";
   return (await variable(source, "gtid_slave_pos", signal)) === "" ? "primary" : "resting";
 }
 

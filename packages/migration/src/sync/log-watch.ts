@@ -21,7 +21,7 @@ import {
   type Position,
   parseGtidSet,
 } from "@skein/mysql";
-import { logsReceived, replicatedChangeProblems } from "../check/replicated-changes.ts";
+import { isGaleraNode, logsReceived, replicatedChangeProblems } from "../check/replicated-changes.ts";
 import { dmErrors, isServerFault } from "../errors.ts";
 import { createdSecondsOf, landmarkOf, readSourceLog, type SourceLog } from "../relay/source-log.ts";
 import type { Landmark } from "../target/checkpoint-store.ts";
@@ -79,7 +79,8 @@ export class LogWatch {
     await this.#refuseReuse(beyond, log, "through", signal);
     // Before the new landmark is kept, since no later run notices the change.
     if (known?.owner === log.owner) {
-      if (outside.length > 0 && (await this.#isGaleraNode(signal)))
+      // Another node with the same id may give a transaction another GTID.
+      if (outside.length > 0 && (await isGaleraNode(await this.#options.source.get(signal), signal)))
         this.#options.warnings.raise("replaced", () =>
           dmErrors.sourceReplaced([log.owner, `${log.owner} (a Galera node with other files)`]),
         );
@@ -162,11 +163,11 @@ export class LogWatch {
   /** GTIDs do not show a replica's filters, skipped transactions or writes of its own, nor what was applied ahead of the checkpoint. */
   async #warnOfFailover(known: Landmark, log: SourceLog, watermarks: readonly Position[], signal: AbortSignal): Promise<void> {
     const { world, endpoint, warnings } = this.#options;
-    await using source = await openConnection(world, endpoint, { mode: "text", signal });
     warnings.raise("replaced", () => dmErrors.sourceReplaced([known.owner, log.owner]));
     // The copy has brought transactions that replication has yet to pass.
     const sets = [this.#options.applied(), ...watermarks].flatMap(({ gtidSet }) => gtidSet ?? []);
     if (log.flavor !== "mysql" || sets.length === 0) return;
+    await using source = await openConnection(world, endpoint, { mode: "text", signal });
     const applied = sets.reduce((all, set) => gtidSetUnion(all, set));
     const gtids = gtidSetSubtract(applied, await spentGtids(source, log, "through", signal));
     this.#unconfirmed = gtids.isEmpty ? null : gtids;
@@ -225,15 +226,11 @@ export class LogWatch {
    * servers keep their meaning.
    */
   async #reuses(positions: readonly Position[], log: SourceLog, part: LogPart, signal: AbortSignal): Promise<boolean> {
-    if (await this.#isGaleraNode(signal)) return false;
-    const spent = await spentGtids(await this.#options.source.get(signal), log, part, signal);
-    return positions.some(({ gtidSet }) => gtidSet !== null && hasOwn(gtidSetSubtract(gtidSet, spent), log.owner));
-  }
-
-  /** The nodes of a cluster may share a server id. Each has its own files, and may give a transaction its own GTID. */
-  async #isGaleraNode(signal: AbortSignal): Promise<boolean> {
     const source = await this.#options.source.get(signal);
-    return (await source.query("SHOW GLOBAL VARIABLES LIKE 'wsrep_on'", signal)).rows[0]?.[1] === "ON";
+    // The nodes of a Galera cluster may share a server id, and each has its own files.
+    if (await isGaleraNode(source, signal)) return false;
+    const spent = await spentGtids(source, log, part, signal);
+    return positions.some(({ gtidSet }) => gtidSet !== null && hasOwn(gtidSetSubtract(gtidSet, spent), log.owner));
   }
 }
 

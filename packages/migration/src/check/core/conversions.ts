@@ -294,7 +294,7 @@ const literalKinds: Readonly<Record<Ast.Literal["type"], Kind>> = {
   timestamp: "datetime",
 };
 
-function resultsOf({ branches, otherwise }: Extract<Ast.Expression, { kind: "case" }>): Ast.Expression[] {
+export function resultsOf({ branches, otherwise }: Extract<Ast.Expression, { kind: "case" }>): Ast.Expression[] {
   return [...branches.map(({ result }) => result), ...(otherwise === undefined ? [] : [otherwise])];
 }
 

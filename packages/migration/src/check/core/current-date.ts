@@ -2,7 +2,7 @@
 import { type Ast, type ColumnDefinition, type ColumnType, findColumn, typeFacts } from "@skein/mysql";
 import { ExpressionError, parseFilter } from "../../expression/core/parse.ts";
 import { bytesOf } from "../../target/core/meta-tables.ts";
-import type { Computed } from "./conversions.ts";
+import { type Computed, resultsOf } from "./conversions.ts";
 
 /** `today` has taken the current date somewhere on its way. */
 type Kind = "time" | "dated" | "today" | "other";
@@ -37,8 +37,7 @@ function kindOf(node: Ast.Expression, columns: readonly ColumnDefinition[]): Kin
   }
   if (node.kind !== "case") return "other";
   const tests = common([...(node.operand === undefined ? [] : [node.operand]), ...node.branches.map(({ when }) => when)].map(of));
-  const results = [...node.branches.map(({ result }) => result), ...(node.otherwise === undefined ? [] : [node.otherwise])];
-  return following([tests], common(results.map(of)));
+  return following([tests], common(resultsOf(node).map(of)));
 }
 
 function kindOfCall(name: string, args: readonly Ast.Expression[], kinds: readonly Kind[]): Kind {

@@ -134,11 +134,11 @@ export function isVolatile(column: ColumnDefinition, columns: readonly ColumnDef
 
 export function settingsOf(column: Computed, columns: readonly ColumnDefinition[]): string[] {
   const inputs = [column, ...inputsOf(column, columns)];
-  let code = "";
-  for (const input of inputs) {
-    if (input.generated === undefined) continue;
-    const { expression } = input.generated;
-    if (conversionsOf(input, columns).computesFormat) code += " %name";
+  const conversions = inputs.map((input) => conversionsOf(input, columns));
+  let code = conversions.some(({ computesFormat }) => computesFormat) ? "%name" : "";
+  for (const { generated } of inputs) {
+    if (generated === undefined) continue;
+    const { expression } = generated;
     // Of quoted text, only a date format with the name of a month or day matters.
     const formatsDates = /\b(?:date_format|from_unixtime)\(/i.test(expression);
     code += ` ${expression.replaceAll(quotedText, (text) => (formatsDates && /%[MWab]/.test(text) ? "%name" : ""))}`;
@@ -146,7 +146,7 @@ export function settingsOf(column: Computed, columns: readonly ColumnDefinition[
   const settings = Object.entries(settingUses)
     .filter(([, use]) => use.test(code.toLowerCase()))
     .map(([setting]) => setting);
-  if (inputs.some((input) => conversionsOf(input, columns).parsesDates)) settings.push("what sql_mode makes of an invalid date");
+  if (conversions.some(({ parsesDates }) => parsesDates)) settings.push("what sql_mode makes of an invalid date");
   if (inputs.some((input) => readsCurrentDate(input, columns))) settings.push("the current date in the session's time zone");
   return settings;
 }
