@@ -18,6 +18,7 @@ has() {
     mysql-8) [ -x "$cache/$1/bin/mysqld" ] && [ -d "$cache/$1/conda-meta" ] ;;
     mysql-9) has_mysql_9 ;;
     mariadb-11) [ -x "$cache/$1/usr/sbin/mariadbd" ] ;;
+    galera) [ -e "$cache/$1/usr/lib/libgalera_smm.so" ] ;;
     host-image) [ -x "$cache/$1/usr/sbin/sshd" ] ;;
     openssh-client) has_program ssh ;;
     mariadb-server-core) has_program mariadbd ;;

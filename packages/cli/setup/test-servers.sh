@@ -1,6 +1,6 @@
 #!/bin/sh
 # Sourced by ./skein: unpacks database servers of other releases into .cache/, without root and without changing the machine.
-test_servers='mysql-9 mariadb-11 host-image'
+test_servers='mysql-9 mariadb-11 galera host-image'
 [ "$(uname -m)" != x86_64 ] || test_servers="$test_servers mysql-8"
 
 # A failure is only logged; the caller checks what is still missing.
@@ -15,6 +15,7 @@ install_test_server() {
       fi
       ;;
     mariadb-11) unpack "$1" from_debian trixie mariadb-server-core ;;
+    galera) unpack "$1" from_debian bookworm galera-4 ;;
     mysql-8) unpack "$1" from_conda_forge mysql-server=8.0.33 ;;
     # The root file system of the operator's test hosts; tests/operator/hosts/configure.sh replaces the packages' own scripts.
     host-image)

@@ -25,6 +25,8 @@ export interface DatabaseServerOptions {
   readonly release?: ServerRelease;
   /** Another unpacked tree to take the server from. */
   readonly tree?: string;
+  /** Added to the server's environment. */
+  readonly env?: Readonly<Record<string, string>>;
   /** Aborts the start. */
   readonly signal?: AbortSignal;
 }
@@ -105,6 +107,7 @@ async function startDatabase(world: World, family: ServerFamily, options: Databa
   const server = await launchServer(world, {
     program,
     args: (port) => [...fixed, `--port=${port}`, ...(isFirst ? [`--init-file=${firstFile}`] : [])],
+    env: options.env,
     port: options.port ?? null,
     dataFolder,
     logFile,

@@ -25,6 +25,7 @@ export interface ServerProcess extends AsyncDisposable {
 export interface LaunchOptions {
   readonly program: Program;
   readonly args: (port: number) => readonly string[];
+  readonly env?: Readonly<Record<string, string>> | undefined;
   /** Null takes a free one. */
   readonly port: number | null;
   readonly dataFolder: string;
@@ -111,9 +112,10 @@ class Launched implements ServerProcess {
   /** Resolves when the server answers. */
   async start(signal?: AbortSignal): Promise<void> {
     signal?.throwIfAborted();
-    const { program, logFile, dataFolder, args, probe, readyTimeoutMs } = this.#options;
+    const { program, logFile, dataFolder, args, env = {}, probe, readyTimeoutMs } = this.#options;
     const child = this.#world.processes.spawn(this.#program.command, [...this.#program.args, ...args(this.port)], {
       cwd: dataFolder,
+      env,
       outputFile: logFile,
     });
     this.#child = child;

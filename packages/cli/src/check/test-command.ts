@@ -184,7 +184,7 @@ const shell: Suite = {
     const program = await findProgram(context.world, "shellcheck");
     if (program === null) return { passed: 0, failed: 0, notRun: [{ name, reason: "shellcheck is not installed" }], failedNames: [] };
     const scripts = ["skein", ".ci/run"];
-    for (const parent of ["bin", "packages/cli/setup"])
+    for (const parent of ["bin", "packages/cli/setup", "packages/servers/galera"])
       for (const file of await context.world.disk.list(join(checkoutFolder, parent)))
         if (/^[^.]+(\.sh)?$/.test(file)) scripts.push(join(parent, file));
     const ok = await runTool(context, logFile, program.command, scripts);

@@ -3,6 +3,7 @@ import type { CodedError } from "@skein/base";
 import { type Connection, MysqlServerError, quoteTable } from "@skein/mysql";
 import { hasRowsWithoutTransactions } from "../copy/core/row-rules.ts";
 import { dmErrors } from "../errors.ts";
+import { galeraNode } from "../galera.ts";
 import { refusalIn } from "../target/target-errors.ts";
 import type { CheckProblem } from "./core/report.ts";
 import { type Source, variable } from "./source-facts.ts";
@@ -33,10 +34,6 @@ export async function logsReceived(source: Connection, signal: AbortSignal): Pro
   return !settings.includes("OFF");
 }
 
-export async function isGaleraNode(server: Connection, signal: AbortSignal): Promise<boolean> {
-  return (await variable(server, "wsrep_on", signal)) === "ON";
-}
-
 export function replicaRole(server: Connection, signal: AbortSignal): Promise<Role> {
   return server.flavor === "mariadb" ? mariadbRole(server, signal) : mysqlRole(server, signal);
 }
@@ -44,7 +41,7 @@ export function replicaRole(server: Connection, signal: AbortSignal): Promise<Ro
 /** SHOW SLAVE STATUS would need a further privilege. */
 async function mariadbRole(source: Connection, signal: AbortSignal): Promise<Role> {
   const { rows } = await source.query("SHOW GLOBAL STATUS LIKE 'Slaves_running'", signal);
-  if (Number(rows[0]?.[1]) > 0 || (await isGaleraNode(source, signal))) return "receiving";
+  if (Number(rows[0]?.[1]) > 0 || (await galeraNode(source, signal)) !== null) return "receiving";
   return (await variable(source, "gtid_slave_pos", signal)) === "" ? "primary" : "resting";
 }
 

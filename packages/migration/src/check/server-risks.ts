@@ -5,7 +5,7 @@ import { hasRowsWithoutTransactions, takesSequences } from "../copy/core/row-rul
 import { listTables } from "../copy/source.ts";
 import { dmErrors } from "../errors.ts";
 import { selectionOf } from "../filter/core/table-selection.ts";
-import { galeraCluster } from "../relay/source-log.ts";
+import { galeraNode } from "../galera.ts";
 import { readServerDefaults, type ServerDefaults } from "../sync/server-defaults.ts";
 import { collationRisks, collationsOf } from "./core/collation-risks.ts";
 import { storageRisks } from "./core/storage-risks.ts";
@@ -31,7 +31,7 @@ export async function serverRisks(
     if (ignoresCase(await readServerDefaults(connection, signal))) risks.push(dmErrors.caseSensitiveTarget([subtask.sourceId]));
   for (const source of takesSequences(target) ? [] : sources) risks.push(...(await omittedSequences(source, signal)));
   const local = target.isTiDB ? undefined : created.find(hasRowsWithoutTransactions);
-  if (local !== undefined && (await galeraCluster(target, signal)) !== null)
+  if (local !== undefined && (await galeraNode(target, signal)) !== null)
     risks.push(dmErrors.nodeLocalTables([quoteTable(local.schema, local.name)]));
   const collations = [...created.flatMap(collationsOf), ...schemas.map(({ collation }) => collation)];
   const dialect = target.isTiDB ? "tidb" : target.flavor;

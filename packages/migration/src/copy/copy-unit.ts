@@ -303,7 +303,7 @@ class CopyUnit implements Unit {
     threads: number,
     signal: AbortSignal,
   ): Promise<void> {
-    const admit = createAdmission(run, this.#begin as Position, this.#landmark?.owner);
+    const admit = createAdmission(run, this.#begin as Position, this.#landmark);
     await using group = new TaskGroup(signal);
     this.#isOpening = snapshots.length > 0;
     group.spawn(async (inner) => {

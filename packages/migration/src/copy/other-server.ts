@@ -17,7 +17,8 @@ import {
 import type { SubtaskConfig } from "../config/subtask-config.ts";
 import { endpointOf } from "../endpoint.ts";
 import { dmErrors } from "../errors.ts";
-import { galeraCluster, landmarkOf, readSourceLog } from "../relay/source-log.ts";
+import { galeraNode, readGaleraMark, refuseRenumbered } from "../galera.ts";
+import { landmarkOf, readSourceLog } from "../relay/source-log.ts";
 import { beyondBinlogState } from "../sync/core/binlog-state.ts";
 import type { Landmark } from "../target/checkpoint-store.ts";
 import type { CopyRun } from "./copy-run.ts";
@@ -30,22 +31,30 @@ const waitMs = 100;
 /** Tells later which server and which binlog the watermarks belong to. */
 export async function readLandmark(
   world: World,
-  { from, mode }: SubtaskConfig,
+  { from, mode, enableGtid }: SubtaskConfig,
   connection: Connection,
   low: Position,
   signal: AbortSignal,
 ): Promise<Landmark | undefined> {
   // Its account may not be allowed to read the binlog.
   if (mode === "full") return { owner: await logOwner(connection, signal), file: low.file, sizeBytes: low.offset, createdSeconds: 0 };
-  return await landmarkOf(world, await readSourceLog(world, endpointOf(from), signal), signal);
+  const endpoint = endpointOf(from);
+  const landmark = await landmarkOf(world, await readSourceLog(world, endpoint, signal), signal);
+  return landmark && { ...landmark, galera: enableGtid ? await readGaleraMark(world, endpoint, connection, signal) : undefined };
 }
 
-/** @param owner the server on which the copy began; unknown if an earlier version began it */
-export function createAdmission(run: CopyRun, begin: Position, owner: string | undefined): Admission {
+/** @param landmark of the server on which the copy began; unknown if an earlier version began it */
+export function createAdmission(run: CopyRun, begin: Position, landmark: Landmark | undefined): Admission {
   const servers = new WeakMap<Connection, string>();
   let isAlone = true;
   return async (connection, signal) => {
-    if (owner === undefined) return;
+    if (landmark === undefined) return;
+    const { owner, galera } = landmark;
+    const node = galera === undefined || servers.has(connection) ? null : await galeraNode(connection, signal);
+    if (node !== null && node.cluster === galera?.cluster && node.name !== galera.name) {
+      await refuseRenumbered(run.world, endpointOf(run.config.from), galera, node, signal);
+      isAlone = false;
+    }
     const server = servers.get(connection) ?? (await logOwner(connection, signal));
     servers.set(connection, server);
     // Once another server may have given a watermark, the first one can be behind too.
@@ -53,7 +62,7 @@ export function createAdmission(run: CopyRun, begin: Position, owner: string | u
     if (isAlone) return;
     const isReplicated = run.config.mode !== "full";
     // Its nodes have the same rows, but may number their transactions differently.
-    if (!isReplicated && (await galeraCluster(connection, signal)) !== null) return;
+    if (!isReplicated && (await galeraNode(connection, signal))?.isWorking === true) return;
     if (begin.gtidSet === null || (isReplicated ? !run.config.enableGtid : begin.gtidSet.isEmpty)) {
       if (server === owner) return;
       throw dmErrors.otherSource([formatPosition(begin), owner, server]);

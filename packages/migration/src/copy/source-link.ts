@@ -42,7 +42,8 @@ export class SourceLink implements SourceReader, AsyncDisposable {
   }
 
   async recover(failure: SourceFailure, tries: number, signal: AbortSignal): Promise<"again" | "broken"> {
-    if (dmErrors.sourceBehind.is(failure.cause) || dmErrors.otherSource.is(failure.cause)) throw failure.cause;
+    const refusals = [dmErrors.sourceBehind, dmErrors.otherSource, dmErrors.renumberedGtids];
+    if (refusals.some((refusal) => refusal.is(failure.cause))) throw failure.cause;
     if (isStructureChange(failure.cause)) return "broken";
     if (!failure.isLost || tries >= triesMax) throw dmErrors.dumpRun([failure.message], failure.cause);
     this.#drop();

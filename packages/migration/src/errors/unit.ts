@@ -397,6 +397,13 @@ export const unitErrors = {
     "Please leave the table out of the task, or create it in the target with an ordinary engine and resume; if a statement stopped the task, use `binlog skip` then.",
     { mayHeal: false },
   ),
+  renumberedGtids: syncUnit(
+    36203,
+    (present: string, gtids: string, former: string) =>
+      `the source is now Galera node ${present}, where GTID ${gtids} is not the transaction that it was on ${former}, so changes would be skipped or repeated`,
+    "Please point the source back to the former node and `resume-task`. If that is gone, `stop-task`, set `task-mode: incremental`, and `start-task --start-time` with a time before the task's last change. During the copy, start the task from scratch.",
+    { scope: "upstream" },
+  ),
   valueChanged: syncUnit(
     36104,
     (column: string, value: string) => `column ${column} of the target would change the value ${value}`,

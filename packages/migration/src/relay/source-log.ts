@@ -58,13 +58,6 @@ export async function endOfLog(connection: Connection, signal: AbortSignal): Pro
   return { file: row?.File ?? "", offset: Number(row?.Position ?? 0), gtidSet: parseGtidSet(gtids ?? "", connection.flavor) };
 }
 
-/** The id of the Galera cluster that the server is a working node of, or null. */
-export async function galeraCluster(connection: Connection, signal: AbortSignal): Promise<string | null> {
-  const sql = "SHOW GLOBAL STATUS WHERE Variable_name IN ('wsrep_cluster_status', 'wsrep_cluster_state_uuid')";
-  const status = new Map((await connection.query(sql, signal)).rows.map(([name, value]) => [name, value]));
-  return status.get("wsrep_cluster_status") === "Primary" ? (status.get("wsrep_cluster_state_uuid") ?? null) : null;
-}
-
 /** False after a failover or a reset of the binlog, and when either side has lost the place where the segment ended. */
 export async function continues(world: World, log: SourceLog, segment: Segment, end: Position, signal: AbortSignal): Promise<boolean> {
   const sizeBytes = log.files.find(({ file }) => file === end.file)?.sizeBytes ?? 0;

@@ -21,12 +21,14 @@ import {
   type Position,
   parseGtidSet,
 } from "@skein/mysql";
-import { isGaleraNode, logsReceived, replicatedChangeProblems } from "../check/replicated-changes.ts";
+import { logsReceived, replicatedChangeProblems } from "../check/replicated-changes.ts";
 import { dmErrors, isServerFault } from "../errors.ts";
+import { type GaleraMark, galeraNode, readGaleraMark, refuseRenumbered } from "../galera.ts";
 import { createdSecondsOf, landmarkOf, readSourceLog, type SourceLog } from "../relay/source-log.ts";
 import type { Landmark } from "../target/checkpoint-store.ts";
 import { isWithoutBinlog } from "../target/target-errors.ts";
 import { isLaterFile } from "./core/binlog-names.ts";
+import { TrailReader } from "./core/galera-trail.ts";
 import type { LogOrder } from "./core/log-order.ts";
 import type { RowWarnings } from "./row-warnings.ts";
 import { fileOfLossyCrash } from "./source-crash.ts";
@@ -42,8 +44,10 @@ export interface LogWatchOptions {
   readonly keep: (landmark: Landmark) => void;
   readonly applied: () => Position;
   readonly isMigrated: (schema: string, table: string) => boolean;
-  /** Told which server the source is, before the events of a new connection. */
-  readonly onReconnected: (owner: string) => void;
+  /** The server that the run began on. */
+  readonly owner: string;
+  /** Called before the events of a new connection, if that is to another server. */
+  readonly onMoved: () => void;
   readonly warnings: Pick<RowWarnings, "raise" | "withdraw">;
 }
 
@@ -58,6 +62,9 @@ export class LogWatch {
   readonly #options: LogWatchOptions;
   #landmark: Landmark | null;
   #isUnchecked = false;
+  /** The Galera node that the run began on. */
+  #firstNode: string | undefined;
+  #trailReader: TrailReader | null = null;
   /** Applied before another server took the source's place, and not yet seen there. */
   #unconfirmed: GtidSet | null = null;
 
@@ -78,17 +85,13 @@ export class LogWatch {
     await this.#refuseReuse(outside, log, "before", signal);
     await this.#refuseReuse(beyond, log, "through", signal);
     // Before the new landmark is kept, since no later run notices the change.
+    const galera = await this.#checkGalera(log.owner, outside.length > 0, signal);
     if (known?.owner === log.owner) {
-      // Another node with the same id may give a transaction another GTID.
-      if (outside.length > 0 && (await isGaleraNode(await this.#options.source.get(signal), signal)))
-        this.#options.warnings.raise("replaced", () =>
-          dmErrors.sourceReplaced([log.owner, `${log.owner} (a Galera node with other files)`]),
-        );
       await this.#warnOfReceived(known, log, signal);
       const crashed = await fileOfLossyCrash(world, log, known, this.#options.isMigrated, signal);
       if (crashed !== null) this.#options.warnings.raise("crashed", () => dmErrors.sourceCrashed([crashed]));
     } else if (known !== null) await this.#warnOfFailover(known, log, watermarks, signal);
-    this.#note(now);
+    this.#note({ ...now, galera });
   }
 
   /** Call when the stream opens another connection to the source. */
@@ -102,7 +105,12 @@ export class LogWatch {
       if (this.#isUnchecked) {
         this.#isUnchecked = false;
         await this.check([], signal);
-        if (this.#landmark !== null) this.#options.onReconnected(this.#landmark.owner);
+        const now = this.#landmark;
+        if (now !== null && (now.owner !== this.#options.owner || now.galera?.name !== this.#firstNode)) this.#options.onMoved();
+      }
+      if (this.#trailReader !== null && this.#landmark !== null) {
+        for (const event of events) this.#trailReader.read(event);
+        this.#note(this.#landmark);
       }
       yield events;
     }
@@ -124,12 +132,32 @@ export class LogWatch {
       } catch (error) {
         signal.throwIfAborted();
         // The stream decides whether the source is lost.
-        if (!isServerFault(error) || dmErrors.logReset.is(error)) throw error;
+        if (!isServerFault(error) || dmErrors.logReset.is(error) || dmErrors.renumberedGtids.is(error)) throw error;
         // MariaDB turns its binlog off when it cannot begin a new file, and the stream just falls silent.
         if (isWithoutBinlog(error)) throw error;
         world.log.debug("the source's binlog is checked later", { error });
       }
     }
+  }
+
+  /** Throws 36203 if the source is another node of the cluster, or has another node's files, and the task's GTIDs mean something else there. */
+  async #checkGalera(owner: string, hasOtherFiles: boolean, signal: AbortSignal): Promise<GaleraMark | undefined> {
+    const { world, endpoint, order, warnings } = this.#options;
+    const source = await this.#options.source.get(signal);
+    const node = order.by === "gtid" && source.flavor === "mariadb" ? await galeraNode(source, signal) : null;
+    const [knownOwner, known] = [this.#landmark?.owner, this.#landmark?.galera];
+    if (node === null) {
+      this.#trailReader = null;
+      return undefined;
+    }
+    const isOther = knownOwner !== owner || hasOtherFiles || (known?.name ?? node.name) !== node.name;
+    const isSameCluster = known?.cluster === node.cluster;
+    if (isOther && isSameCluster) await refuseRenumbered(world, endpoint, known, node, signal);
+    if (isOther && knownOwner === owner) warnings.raise("replaced", () => dmErrors.sourceReplaced([known?.name ?? owner, node.name]));
+    const mark = isSameCluster ? { ...known, name: node.name } : await readGaleraMark(world, endpoint, source, signal);
+    if (!isSameCluster || this.#trailReader === null) this.#trailReader = mark === undefined ? null : new TrailReader(mark.trail);
+    this.#firstNode ??= node.name;
+    return mark;
   }
 
   /** A source may become a replica at any time, and its binlog then just falls silent. */
@@ -183,8 +211,9 @@ export class LogWatch {
   }
 
   #note(landmark: Landmark): void {
-    this.#landmark = landmark;
-    this.#options.keep(landmark);
+    const [{ galera }, trail] = [landmark, this.#trailReader?.trail];
+    this.#landmark = galera === undefined || trail === undefined ? landmark : { ...landmark, galera: { ...galera, trail } };
+    this.#options.keep(this.#landmark);
   }
 
   /** The positions that were logged before the present binlog began, as far as the source's files tell. */
@@ -228,7 +257,7 @@ export class LogWatch {
   async #reuses(positions: readonly Position[], log: SourceLog, part: LogPart, signal: AbortSignal): Promise<boolean> {
     const source = await this.#options.source.get(signal);
     // The nodes of a Galera cluster may share a server id, and each has its own files.
-    if (await isGaleraNode(source, signal)) return false;
+    if ((await galeraNode(source, signal)) !== null) return false;
     const spent = await spentGtids(source, log, part, signal);
     return positions.some(({ gtidSet }) => gtidSet !== null && hasOwn(gtidSetSubtract(gtidSet, spent), log.owner));
   }

@@ -332,9 +332,8 @@ class Syncer implements SyncUnit {
       keep: (landmark) => store.keep({ landmark }),
       applied: () => this.#applier?.applied ?? start,
       isMigrated: (schema, table) => filter.tableAllowed(schema, table),
-      onReconnected: (owner) => {
-        if (owner !== server) move();
-      },
+      owner: server,
+      onMoved: move,
       warnings,
     });
     await logWatch.check(watermarks, signal);

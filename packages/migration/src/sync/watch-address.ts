@@ -2,7 +2,8 @@
 import type { World } from "@skein/base";
 import { type Connection, logOwner, type MysqlEndpoint, openConnection, type Position } from "@skein/mysql";
 import { isServerFault } from "../errors.ts";
-import { endOfLog, galeraCluster } from "../relay/source-log.ts";
+import { galeraNode } from "../galera.ts";
+import { endOfLog } from "../relay/source-log.ts";
 import { type Looks, type ServerLook, standingOf } from "./core/left-behind.ts";
 import type { SourceLink } from "./source-link.ts";
 
@@ -48,8 +49,8 @@ async function lookAtBoth({ world, endpoint, source }: AddressWatchOptions, sign
     if ((await logOwner(another, signal)) !== server) return null;
   }
   // The nodes of a cluster get the same changes, but may number them differently.
-  const cluster = await galeraCluster(kept, signal);
-  if (cluster !== null && cluster === (await galeraCluster(fresh, signal))) return null;
+  const node = await galeraNode(kept, signal);
+  if (node?.isWorking === true && node.cluster === (await galeraNode(fresh, signal))?.cluster) return null;
   return { fresh: await lookAt(fresh, signal), kept: await lookAt(kept, signal) };
 }
 

@@ -8,6 +8,7 @@
  */
 import { type Connection, type GtidSet, type Position, parseGtidSet } from "@skein/mysql";
 import { dmErrors } from "../errors.ts";
+import type { GaleraMark } from "../galera.ts";
 import type { AlteredTable } from "../sync/core/altered-tables.ts";
 import { createCheckpointTables, metaTable, textLiteral, textOf } from "./core/meta-tables.ts";
 import type { Target } from "./target.ts";
@@ -22,6 +23,8 @@ export interface Landmark {
   readonly createdSeconds: number;
   /** See `unloggedGtids`. */
   readonly unlogged?: string | undefined;
+  /** Only for a task that uses GTIDs. */
+  readonly galera?: GaleraMark | undefined;
 }
 
 /** What the global row holds besides its positions. */

@@ -1,0 +1,161 @@
+import type { World } from "@skein/base";
+import { openConnection } from "@skein/mysql";
+import { createGalera, type DatabaseServer, type DatabaseServerOptions, startMariadb, whyNotGalera } from "@skein/servers";
+import { beforeEach, describe, expect, test } from "vitest";
+import { checkTask } from "./check/check-task.ts";
+import { emptyTableFilter, type SubtaskConfig } from "./config/subtask-config.ts";
+import { loadCopyState } from "./copy/copy-store.ts";
+import { endpointOf } from "./endpoint.ts";
+import { catchUp, copyWith, doubtsOf } from "./sync/testing/history.ts";
+import { expectEqual, never, start, synced, world } from "./sync/testing/running-unit.ts";
+import { plainStart, testSubtask } from "./testing/subtask.ts";
+import { openUnit } from "./worker/open-unit.ts";
+
+const whyNot = await whyNotGalera(world);
+const blockAllowList = { ...emptyTableFilter, doDbs: ["d", "skein_mark"] };
+
+async function startServers(optionsOf: (index: number) => DatabaseServerOptions) {
+  await using servers = new AsyncDisposableStack();
+  const cluster = servers.use(createGalera(world));
+  const [first, second] = [await cluster.addNode(optionsOf(0)), await cluster.addNode(optionsOf(1))];
+  const target = servers.use(await startMariadb(world));
+  await first.sql(
+    "CREATE DATABASE d; CREATE TABLE d.t (id INT PRIMARY KEY); CREATE DATABASE own; CREATE TABLE own.t (a INT) ENGINE=MyISAM",
+  );
+  const taskOn = (node: DatabaseServer) => testSubtask(node, target, { mode: "all", enableGtid: true, blockAllowList });
+  return Object.assign(servers.move(), { first, second, target, taskOn });
+}
+
+const ownIds = (index: number) => ({ serverId: index + 1 });
+const sharedId = () => ({ serverId: 1 });
+const clusterGtids = (index: number) => ({
+  serverId: 1,
+  settings: { "wsrep-gtid-mode": "ON", "wsrep-gtid-domain-id": "7", "gtid-domain-id": `${index + 1}` },
+});
+
+/** MyISAM rows stay on their node, and use up its GTIDs. */
+const writeLocally = (node: DatabaseServer) => node.sql("SET wsrep_sync_wait = 15;" + "INSERT own.t VALUES (1);".repeat(3));
+
+let lastId = 1000;
+const insert = (node: DatabaseServer) => node.sql(Array.from({ length: 10 }, () => `INSERT d.t VALUES (${++lastId})`).join(";"));
+const caughtUp = (node: DatabaseServer) => node.sql("SET STATEMENT wsrep_sync_wait = 1 FOR SELECT 1");
+
+async function copied(config: SubtaskConfig) {
+  await copyWith(config);
+  await using connection = await openConnection(world, endpointOf(config.to), { mode: "bytes" });
+  return await loadCopyState(connection, config, "mariadb");
+}
+
+/** A World in which the first node's address leads to the second once the first has stopped. */
+function behindProxy(first: DatabaseServer, second: DatabaseServer) {
+  let { port } = first;
+  const connect: World["network"]["connect"] = (to, ...rest) =>
+    world.network.connect(to.port === first.port ? { ...to, port } : to, ...rest);
+  const move = async (meanwhile: () => Promise<unknown>) => {
+    await first.stop();
+    await meanwhile();
+    port = second.port;
+  };
+  return { proxied: { ...world, network: { ...world.network, connect } }, move };
+}
+
+describe("a Galera cluster", () => {
+  beforeEach(({ skip }) => {
+    if (whyNot !== null) skip(whyNot);
+  });
+
+  test.each([
+    ["is ahead of it", "second", ownIds],
+    ["is behind it", "first", ownIds],
+    ["is behind it, with the same server id", "first", sharedId],
+  ] as const)("a node whose numbering %s stops the task, which resumes on the former node", async (_name, writer, optionsOf) => {
+    await using servers = await startServers(optionsOf);
+    const { first, second, target, taskOn } = servers;
+    await writeLocally(servers[writer]);
+    await insert(first);
+    const copy = await copied(taskOn(first));
+    await insert(first);
+    await expect(catchUp(taskOn(second), world, copy)).rejects.toMatchObject({ code: 36203 });
+    await catchUp(taskOn(first), world, copy);
+    await insert(first);
+    await expect(catchUp(taskOn(second), world, copy)).rejects.toMatchObject({ code: 36203 });
+    await catchUp(taskOn(first), world, copy);
+    await expectEqual(first, target, "d");
+  });
+
+  test("numbering that parted after the last commit stops a running task, and a start time continues it", async () => {
+    await using servers = await startServers(sharedId);
+    const { first, second, target, taskOn } = servers;
+    const { proxied, move } = behindProxy(first, second);
+    const startTime = new Date(world.clock.nowMs() + 60_000).toISOString().replace(/\.\d+/, "");
+    const running = start(taskOn(first), "w1", proxied, await copied(taskOn(first)));
+    await synced(running, taskOn(first));
+    await writeLocally(first);
+    const [end] = await first.sql("SELECT @@gtid_binlog_pos gtids");
+    await expect.poll(() => running.unit.applied?.gtidSet?.toString(), { timeout: 30_000 }).toBe(end?.["gtids"]);
+    const inserts = [1, 2, 3, 4, 5].map((id) => `INSERT d.t VALUES (${id});`).join("");
+    await move(() => second.sql(`SET timestamp = ${Date.parse(startTime) / 1000}; ${inserts}`));
+    expect((await running.ended).error).toMatchObject({ code: 36203 });
+
+    const config = { ...taskOn(second), mode: "incremental" as const };
+    const context = { world, config, worker: "w1", signal: never, flagsUsed: async () => {}, streamId: async () => 7 };
+    await using unit = await openUnit("sync", { ...context, start: { ...plainStart, startTime } });
+    const ended = unit.run(never);
+    await expect.poll(() => unit.status(), { timeout: 30_000 }).toMatchObject({ sync: { synced: true } });
+    await unit.stop(10_000);
+    await ended;
+    expect(await target.sql("SELECT id FROM d.t")).toHaveLength(5);
+  });
+
+  test.each([
+    ["with their own server ids", ownIds],
+    ["with one server id", sharedId],
+    ["with wsrep_gtid_mode and writes of their own", clusterGtids],
+  ] as const)("nodes that number alike, %s, take each other's place", async (_name, optionsOf) => {
+    await using servers = await startServers(optionsOf);
+    const { first, second, target, taskOn } = servers;
+    const { proxied, move } = behindProxy(first, second);
+    const running = start(taskOn(first), "w1", proxied, await copied(taskOn(first)));
+    await insert(first);
+    await synced(running, taskOn(first));
+    await first.sql(`CREATE TABLE d.u (a INT) /* größe */; ALTER TABLE d.u ADD b INT; TRUNCATE d.u; ANALYZE TABLE d.u; OPTIMIZE TABLE d.u;
+      DROP TABLE d.u; CREATE USER x IDENTIFIED BY 'secret'; GRANT SELECT ON d.* TO x; FLUSH PRIVILEGES; CREATE VIEW d.v AS SELECT 1`);
+    if (optionsOf === clusterGtids) await writeLocally(first);
+    const [end] = await first.sql("SELECT @@gtid_binlog_pos gtids");
+    await expect.poll(() => running.unit.applied?.gtidSet?.toString(), { timeout: 30_000 }).toBe(end?.["gtids"]);
+    await move(() => insert(second));
+    await synced(running, taskOn(second));
+    await running.kill();
+    await expectEqual(second, target, "d");
+    expect((await doubtsOf(taskOn(second))).map(({ code }) => code)).toEqual([36193]);
+  });
+
+  test.each([
+    ["stops at a node that numbers differently", true],
+    ["continues on a node that numbers alike", false],
+  ])("an interrupted copy %s", async (_name, isRenumbered) => {
+    await using servers = await startServers(sharedId);
+    const { first, second, target, taskOn } = servers;
+    if (isRenumbered) await writeLocally(second);
+    await insert(first);
+    await target.sql("CREATE DATABASE d; CREATE TABLE d.t (id TINYINT PRIMARY KEY)");
+    await expect(copyWith(taskOn(first))).rejects.toThrow(/range|change/);
+    await target.sql("ALTER TABLE d.t MODIFY id INT");
+    await caughtUp(second);
+    if (isRenumbered) await expect(copyWith(taskOn(second))).rejects.toMatchObject({ code: 36203 });
+    const config = taskOn(isRenumbered ? first : second);
+    await catchUp(config, world, await copied(config));
+    await expectEqual(first, target, "d");
+  });
+
+  test("as the target is warned of if a table has no transactions", async () => {
+    await using cluster = createGalera(world);
+    const target = await cluster.addNode();
+    await using source = await startMariadb(world);
+    const report = async () => (await checkTask(world, [testSubtask(source, target, { blockAllowList, mode: "all" })])).text;
+    await source.sql("CREATE DATABASE d; CREATE TABLE d.safe (id INT PRIMARY KEY)");
+    expect(await report()).not.toContain("26164");
+    await source.sql("CREATE TABLE d.plain (id INT PRIMARY KEY) ENGINE=MyISAM");
+    expect(await report()).toMatch(/26164.*`d`.`plain`/);
+  });
+});
