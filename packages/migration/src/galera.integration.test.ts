@@ -1,3 +1,5 @@
+import { readdir, rm } from "node:fs/promises";
+import { join } from "node:path";
 import type { World } from "@skein/base";
 import { openConnection } from "@skein/mysql";
 import { createGalera, type DatabaseServer, type DatabaseServerOptions, startMariadb, whyNotGalera } from "@skein/servers";
@@ -146,6 +148,21 @@ describe("a Galera cluster", () => {
     const config = taskOn(isRenumbered ? first : second);
     await catchUp(config, world, await copied(config));
     await expectEqual(first, target, "d");
+  });
+
+  test("a node that returns by a state transfer stops the task, since its binlog lacks what it missed", async () => {
+    await using servers = await startServers(sharedId);
+    const { first, second, taskOn } = servers;
+    await caughtUp(second);
+    await catchUp(taskOn(second), world, await copied(taskOn(second)));
+    await second.stop();
+    await insert(first);
+    // Such a transfer deletes the node's binlog, but not the record of its last GTID.
+    const lost = (await readdir(second.dataFolder)).filter((file) => /^grastate|^mysql-bin\.(\d|index)/.test(file));
+    for (const file of lost) await rm(join(second.dataFolder, file));
+    await second.restart();
+    await expect.poll(() => caughtUp(second).then(Boolean, () => false), { timeout: 60_000 }).toBe(true);
+    await expect(catchUp(taskOn(second))).rejects.toMatchObject({ code: 36155 });
   });
 
   test("as the target is warned of if a table has no transactions", async () => {

@@ -69,23 +69,26 @@ export async function readGaleraMark(
   return { cluster: node.cluster, name: node.name, trail };
 }
 
-/** Throws 36203 if the source, which is `node` of the mark's cluster, has other transactions under the GTIDs of the trail. */
-export async function refuseRenumbered(
+/**
+ * Throws 36203 if the source, which is `node` of the mark's cluster, has other transactions under the GTIDs of the trail. False if its
+ * binlog cannot tell. That then begins at the trail's end, or later, in which case the node refuses the task by itself.
+ */
+export async function confirmTrail(
   world: World,
   endpoint: MysqlEndpoint,
   { name, trail }: GaleraMark,
   node: GaleraNode,
   signal: AbortSignal,
-): Promise<void> {
-  if (trail.transactionCount === 0) return;
+): Promise<boolean> {
+  if (trail.transactionCount === 0) return false;
   await using source = await openConnection(world, endpoint, { mode: "text", signal });
   // It may still be applying what the former node has committed.
   await source.query("SET STATEMENT wsrep_sync_wait = 1 FOR SELECT 1", signal);
   const [first] = await listBinlogs(source, signal);
   const purged = await mariadbGtidsByReading(source, { file: first?.file ?? "", offset: firstOffset }, signal);
-  // Its binlog then begins at the trail's end, which is hardly chance, or later, and it refuses the task by itself.
-  if (!gtidSetContains(parseGtidSet(trail.before, "mariadb"), purged)) return;
+  if (!gtidSetContains(parseGtidSet(trail.before, "mariadb"), purged)) return false;
   if (!(await hasTrail(world, endpoint, trail, signal))) throw dmErrors.renumberedGtids([node.name, trail.through, name]);
+  return true;
 }
 
 async function hasTrail(world: World, endpoint: MysqlEndpoint, trail: GaleraTrail, signal: AbortSignal): Promise<boolean> {

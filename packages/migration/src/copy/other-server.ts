@@ -17,7 +17,7 @@ import {
 import type { SubtaskConfig } from "../config/subtask-config.ts";
 import { endpointOf } from "../endpoint.ts";
 import { dmErrors } from "../errors.ts";
-import { galeraNode, readGaleraMark, refuseRenumbered } from "../galera.ts";
+import { confirmTrail, galeraNode, readGaleraMark } from "../galera.ts";
 import { landmarkOf, readSourceLog } from "../relay/source-log.ts";
 import { beyondBinlogState } from "../sync/core/binlog-state.ts";
 import type { Landmark } from "../target/checkpoint-store.ts";
@@ -52,7 +52,7 @@ export function createAdmission(run: CopyRun, begin: Position, landmark: Landmar
     const { owner, galera } = landmark;
     const node = galera === undefined || servers.has(connection) ? null : await galeraNode(connection, signal);
     if (node !== null && node.cluster === galera?.cluster && node.name !== galera.name) {
-      await refuseRenumbered(run.world, endpointOf(run.config.from), galera, node, signal);
+      await confirmTrail(run.world, endpointOf(run.config.from), galera, node, signal);
       isAlone = false;
     }
     const server = servers.get(connection) ?? (await logOwner(connection, signal));

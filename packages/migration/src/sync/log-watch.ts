@@ -23,7 +23,7 @@ import {
 } from "@skein/mysql";
 import { logsReceived, replicatedChangeProblems } from "../check/replicated-changes.ts";
 import { dmErrors, isServerFault } from "../errors.ts";
-import { type GaleraMark, galeraNode, readGaleraMark, refuseRenumbered } from "../galera.ts";
+import { confirmTrail, type GaleraMark, galeraNode, readGaleraMark } from "../galera.ts";
 import { createdSecondsOf, landmarkOf, readSourceLog, type SourceLog } from "../relay/source-log.ts";
 import type { Landmark } from "../target/checkpoint-store.ts";
 import { isWithoutBinlog } from "../target/target-errors.ts";
@@ -52,6 +52,8 @@ export interface LogWatchOptions {
 }
 
 type LogPart = "before" | "through";
+/** If the landmark's file is purged, only GTIDs can show a reset since then. */
+type FileFate = "kept" | "purged" | "replaced";
 type Stream = AsyncIterable<readonly BinlogEvent[]>;
 
 const pollMs = 1000;
@@ -81,11 +83,13 @@ export class LogWatch {
     const now = await landmarkOf(world, log, signal);
     if (now === undefined) return;
     const beyond = watermarks.filter((mark) => comparePositions(mark, { file: now.file, offset: now.sizeBytes, gtidSet: null }) > 0);
-    const outside = known?.owner === log.owner ? await this.#outsideLog(log, known, now, watermarks, signal) : [];
+    const files = known?.owner === log.owner ? await this.#fateOfFiles(log, known, now, signal) : "kept";
+    const isOutside = ({ file }: Position) => files === "replaced" || (file !== "" && compareBinlogFiles(file, known?.file ?? "") <= 0);
+    const outside = files === "kept" ? [] : [this.#options.applied(), ...watermarks].filter(isOutside);
     await this.#refuseReuse(outside, log, "before", signal);
     await this.#refuseReuse(beyond, log, "through", signal);
     // Before the new landmark is kept, since no later run notices the change.
-    const galera = await this.#checkGalera(log.owner, outside.length > 0, signal);
+    const galera = await this.#checkGalera(log.owner, outside.length > 0 ? files : "kept", signal);
     if (known?.owner === log.owner) {
       await this.#warnOfReceived(known, log, signal);
       const crashed = await fileOfLossyCrash(world, log, known, this.#options.isMigrated, signal);
@@ -141,7 +145,7 @@ export class LogWatch {
   }
 
   /** Throws 36203 if the source is another node of the cluster, or has another node's files, and the task's GTIDs mean something else there. */
-  async #checkGalera(owner: string, hasOtherFiles: boolean, signal: AbortSignal): Promise<GaleraMark | undefined> {
+  async #checkGalera(owner: string, files: FileFate, signal: AbortSignal): Promise<GaleraMark | undefined> {
     const { world, endpoint, order, warnings } = this.#options;
     const source = await this.#options.source.get(signal);
     const node = order.by === "gtid" && source.flavor === "mariadb" ? await galeraNode(source, signal) : null;
@@ -150,10 +154,16 @@ export class LogWatch {
       this.#trailReader = null;
       return undefined;
     }
-    const isOther = knownOwner !== owner || hasOtherFiles || (known?.name ?? node.name) !== node.name;
+    const isSameNode = knownOwner === owner && (known?.name ?? node.name) === node.name;
     const isSameCluster = known?.cluster === node.cluster;
-    if (isOther && isSameCluster) await refuseRenumbered(world, endpoint, known, node, signal);
-    if (isOther && knownOwner === owner) warnings.raise("replaced", () => dmErrors.sourceReplaced([known?.name ?? owner, node.name]));
+    if (!isSameNode || files !== "kept") {
+      const isConfirmed = isSameCluster && (await confirmTrail(world, endpoint, known, node, signal));
+      // After a state transfer it numbers on from where it left, without the transactions that it missed.
+      if (isSameCluster && isSameNode && !isConfirmed && files === "replaced" && node.domain === null)
+        throw dmErrors.logReset([formatPosition(this.#options.applied())]);
+      const present = isSameNode ? `${node.name} (with other files)` : node.name;
+      if (knownOwner === owner) warnings.raise("replaced", () => dmErrors.sourceReplaced([known?.name ?? owner, present]));
+    }
     const mark = isSameCluster ? { ...known, name: node.name } : await readGaleraMark(world, endpoint, source, signal);
     if (!isSameCluster || this.#trailReader === null) this.#trailReader = mark === undefined ? null : new TrailReader(mark.trail);
     this.#firstNode ??= node.name;
@@ -216,19 +226,9 @@ export class LogWatch {
     this.#options.keep(this.#landmark);
   }
 
-  /** The positions that were logged before the present binlog began, as far as the source's files tell. */
-  async #outsideLog(
-    log: SourceLog,
-    known: Landmark,
-    now: Landmark,
-    watermarks: readonly Position[],
-    signal: AbortSignal,
-  ): Promise<Position[]> {
-    const positions = [this.#options.applied(), ...watermarks];
-    if (!(await this.#continues(log, known, now, signal))) return positions;
-    if (this.#options.order.by === "file" || log.files.some(({ file }) => file === known.file)) return [];
-    // The file that would tell is purged, so only GTIDs can show a reset since then.
-    return positions.filter(({ file }) => file !== "" && compareBinlogFiles(file, known.file) <= 0);
+  async #fateOfFiles(log: SourceLog, known: Landmark, now: Landmark, signal: AbortSignal): Promise<FileFate> {
+    if (!(await this.#continues(log, known, now, signal))) return "replaced";
+    return this.#options.order.by === "file" || log.files.some(({ file }) => file === known.file) ? "kept" : "purged";
   }
 
   /** For positions that the source's files do not have. A binlog may be reset safely if the GTIDs are carried over. */
