@@ -4,7 +4,7 @@ import { type DatabaseServer } from "@skein/servers";
 import { afterAll, beforeAll, expect, test } from "vitest";
 import { createCopyUnit } from "../copy/copy-unit.ts";
 import { testSubtask } from "../testing/subtask.ts";
-import { catchUp, doubtsOf, dumpAndLoad, prepare } from "./testing/history.ts";
+import { catchUp, copyWith, doubtsOf, dumpAndLoad, prepare } from "./testing/history.ts";
 import { startLeanServers } from "./testing/lean-servers.ts";
 import { never, start, synced } from "./testing/running-unit.ts";
 
@@ -121,4 +121,14 @@ test("a full-text index that MySQL 8.0 leaves out of date in a cascade is report
   expect(await found()).toEqual([{ n: "2" }]);
   await mysql8.sql("ALTER TABLE d.post FORCE");
   expect(await found()).toEqual([{ n: "1" }]);
+});
+
+test("a table that numbers its documents itself is copied in chunks of any order", async () => {
+  for (const target of [other, mysql]) {
+    const copied = `CREATE TABLE t (id INT PRIMARY KEY, FTS_DOC_ID BIGINT UNSIGNED NOT NULL, body TEXT, UNIQUE FTS_DOC_ID_INDEX (FTS_DOC_ID),
+      FULLTEXT (body)); INSERT t SELECT 1000 - seq, seq, 'apple' FROM seq_1_to_900`;
+    const usual = await prepare(mariadb, target, { copied: "DO 0", logged: copied });
+    await copyWith({ ...usual, name: "chunked", mode: "full", meta: null, dumper: { ...usual.dumper, rows: 100 } });
+    expect(await target.sql("SELECT id FROM d.t WHERE MATCH (body) AGAINST ('apple' IN BOOLEAN MODE)")).toHaveLength(900);
+  }
 });

@@ -33,7 +33,8 @@ export function createText(text: string, definition: TableDefinition, options: C
   const lines = linesOf(withReferenceSystems(text, options.referenceSystems));
   const end = lines.findLastIndex((line) => line.startsWith(")"));
   const items = lines.slice(1, end).map((line) => line.replace(/,$/, ""));
-  const kept = items.filter((item) => ![...options.without].some((name) => item.startsWith(`  KEY ${quoteIdentifier(name)} `)));
+  const omitted = [...options.without].flatMap((name) => ["KEY", "FULLTEXT KEY"].map((kind) => `  ${kind} ${quoteIdentifier(name)} `));
+  const kept = items.filter((item) => !omitted.some((head) => item.startsWith(head)));
   const withoutDefault: string[] = [];
   for (const column of definition.columns) {
     const head = `  ${quoteIdentifier(column.name)} `;

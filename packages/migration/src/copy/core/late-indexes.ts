@@ -16,7 +16,11 @@ export function lateIndexes(table: TableDefinition): readonly IndexDefinition[] 
     index.kind === "index" && (isCounterKept || !index.parts.some((part) => part.column?.toLowerCase() === counter));
   // Servers keep indexes in creation order, except that unique ones come first and full-text ones last.
   const isInOrder = (index: IndexDefinition) => mayWait(index) || (index.kind !== "index" && index.kind !== "spatial");
-  return table.indexes.filter((index, at) => mayWait(index) && table.indexes.slice(at + 1).every(isInOrder));
+  // While a table has a full-text index, InnoDB takes its document ids only in ascending order.
+  const numbersDocuments = table.columns.some(({ name }) => name === "FTS_DOC_ID");
+  return table.indexes.filter((index, at) =>
+    index.kind === "fulltext" ? numbersDocuments : mayWait(index) && table.indexes.slice(at + 1).every(isInOrder),
+  );
 }
 
 export function withoutIndexes(table: TableDefinition, indexes: readonly IndexDefinition[]): TableDefinition {
