@@ -6,7 +6,7 @@ import { listTables } from "../copy/source.ts";
 import { dmErrors } from "../errors.ts";
 import { selectionOf } from "../filter/core/table-selection.ts";
 import { galeraNode } from "../galera.ts";
-import { readServerDefaults, type ServerDefaults } from "../sync/server-defaults.ts";
+import { commentVersion, readServerDefaults, type ServerDefaults } from "../sync/server-defaults.ts";
 import { collationRisks, collationsOf } from "./core/collation-risks.ts";
 import { storageRisks } from "./core/storage-risks.ts";
 import { knownCollations, type RoutedSchema } from "./schema-defaults.ts";
@@ -35,10 +35,11 @@ export async function serverRisks(
     risks.push(dmErrors.nodeLocalTables([quoteTable(local.schema, local.name)]));
   const collations = [...created.flatMap(collationsOf), ...schemas.map(({ collation }) => collation)];
   const dialect = target.isTiDB ? "tidb" : target.flavor;
-  for (const source of sources) risks.push(...(await omittedOptions(source, dialect, signal)));
-  risks.push(...collationRisks(collations, dialect, await knownCollations(target, signal)));
+  for (const source of sources) risks.push(...(await omittedOptions(source, dialect, signal)), ...(await readOnlySchemas(source, signal)));
+  const flavors = sources.map(({ connection }) => connection.flavor);
+  risks.push(...collationRisks(collations, flavors, dialect, await knownCollations(target, signal)));
   // Within a family, a table is created by its own text.
-  return sources.every(({ connection }) => connection.flavor === dialect) ? risks : [...risks, ...storageRisks(created, dialect)];
+  return flavors.every((flavor) => flavor === dialect) ? risks : [...risks, ...storageRisks(created, dialect)];
 }
 
 async function omittedSequences({ subtask, connection }: Source, signal: AbortSignal): Promise<CodedError[]> {
@@ -64,4 +65,18 @@ async function omittedOptions({ subtask, connection }: Source, dialect: DdlDiale
       .filter(({ column, isSet }) => isSet.test(schema[column] ?? ""))
       .map(({ option }) => dmErrors.storageDiffers([quoteIdentifier(name), `${option} of the schema is left out`]));
   });
+}
+
+/** The first release with `ALTER DATABASE … READ ONLY`. */
+const readOnlySince = 80_022;
+
+/** No target gets that option from the copy, which has to write there. */
+async function readOnlySchemas({ subtask, connection }: Source, signal: AbortSignal): Promise<CodedError[]> {
+  if (connection.flavor !== "mysql" || commentVersion(connection.serverVersion) < readOnlySince) return [];
+  const { filter } = selectionOf(subtask);
+  const sql = "SELECT SCHEMA_NAME FROM information_schema.SCHEMATA_EXTENSIONS WHERE OPTIONS LIKE '%READ ONLY=1%'";
+  return (await connection.query(sql, signal)).rows
+    .map(([name]) => name ?? "")
+    .filter((name) => filter.schemaAllowed(name))
+    .map((name) => dmErrors.storageDiffers([quoteIdentifier(name), "READ ONLY of the schema is left out, so set it when you switch over"]));
 }

@@ -46,7 +46,7 @@ export async function dumpRisks(
   const created = [...tables.values()].flatMap(({ definition, place }) => (place.isNew || isPlain(place.definition) ? [definition] : []));
   return [
     ...(await schemaRisks(target, routed, config.metaSchema, fold, signal, textOf)),
-    ...collationRisks(collations, dialect, target.collations),
+    ...collationRisks(collations, [flavor], dialect, target.collations),
     ...(flavor === dialect ? [] : storageRisks(created, dialect)),
   ];
 }

@@ -426,6 +426,13 @@ test("a database whose new tables would no longer be encrypted is named by the p
   expect(text).toContain("`d` differently: ENCRYPTION='Y' of the schema is left out");
 });
 
+test("a database that would no longer be read-only is named by the precheck, also within MySQL", async () => {
+  const config = await prepare(mysql9, mysql8, { copied: "ALTER DATABASE d READ ONLY = 1", logged: "DO 0" });
+  const { text } = await checkTask(world, [{ ...config, mode: "all", name: "fresh" }]);
+  await mysql9.sql("ALTER DATABASE d READ ONLY = 0");
+  expect(text).toContain("`d` differently: READ ONLY of the schema is left out");
+});
+
 test.each([
   ["MariaDB", "ALTER TABLE t ENGINE MyISAM", () => [mariadb10, mariadb11] as const],
   ["MySQL", "INSERT t (id) VALUES (2)", () => [mariadb11, mysql8] as const],
@@ -563,6 +570,8 @@ test.each([
   ["ALTER TABLE t ADD y YEAR(2)", 26146, "`d`.`t` differently: type year(2) becomes year"],
   ["ALTER DATABASE d COMMENT 'shop'", 26146, "`d` differently: the comment of the schema is left out"],
   ["ALTER TABLE t ADD s VARCHAR(9) COLLATE utf8mb4_uca1400_as_cs", 26144, "utf8mb4_uca1400_as_cs gets utf8mb4_0900_as_cs"],
+  ["ALTER TABLE t ADD s VARCHAR(9) COLLATE utf8mb4_uca1400_swedish_nopad_ai_ci", 26144, "gets utf8mb4_sv_0900_ai_ci"],
+  ["ALTER TABLE t ADD s VARCHAR(9) COLLATE utf8mb4_sv_0900_ai_ci", 26144, "gets another utf8mb4_sv_0900_ai_ci"],
   ["ALTER DATABASE d COLLATE utf8mb4_uca1400_as_ci", 26144, "utf8mb4_uca1400_as_ci gets utf8mb4_0900_as_ci"],
 ])("what MySQL lacks for %s is in the status, since no precheck saw it", async (logged, code, detail) => {
   const warnings = await warningsOf(await prepare(mariadb11, mysql9, { copied: "CREATE TABLE t (id INT)", logged }));

@@ -334,7 +334,8 @@ export class RebuiltDdl {
   #warnOfCollations(changes: readonly TrackedChange[]): void {
     const { tracker, target, definitions } = this.#options;
     const collations = changes.flatMap((change) => newCollations(change, (schema) => tracker.schema(schema)?.collation));
-    for (const risk of collationRisks(collations, this.#dialect, target.collations)) definitions.warn(risk.detail, () => risk);
+    for (const risk of collationRisks(collations, [this.#options.flavor], this.#dialect, target.collations))
+      definitions.warn(risk.detail, () => risk);
   }
 
   /** The filters must pass both the rename and the drop that stands for it. */

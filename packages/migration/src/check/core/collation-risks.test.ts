@@ -8,7 +8,7 @@ test.each([
   ["utf8mb4_general_nopad_ci", "mysql", "utf8mb4_0900_ai_ci"],
   ["latin1_swedish_ci", "tidb", "latin1_bin"],
 ] as const)("%s compares differently in %s", (own, dialect, other) => {
-  const risks = collationRisks([own, own], dialect, new Set());
+  const risks = collationRisks([own, own], [dialect === "mysql" ? "mariadb" : "mysql"], dialect, new Set());
   expect(risks).toMatchObject([{ code: 26144, detail: expect.stringContaining(`${own} gets ${other}`) }]);
 });
 
@@ -19,5 +19,5 @@ test.each([
   ["utf8mb4_general_ci", "mysql"],
   ["utf8mb3_general_ci", "tidb"],
 ] as const)("%s has its equal in %s", (own, dialect) => {
-  expect(collationRisks([own], dialect, new Set())).toEqual([]);
+  expect(collationRisks([own], [dialect === "mysql" ? "mariadb" : "mysql"], dialect, new Set())).toEqual([]);
 });

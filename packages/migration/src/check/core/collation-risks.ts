@@ -1,13 +1,28 @@
 /** Collations that the target lacks, and replaces by one that does not behave the same. */
 import type { CodedError } from "@skein/base";
-import { canonicalCollation, type DdlDialect, mapCollation, type TableDefinition, type TrackedChange } from "@skein/mysql";
+import {
+  canonicalCollation,
+  type DdlDialect,
+  mapCollation,
+  type ServerFlavor,
+  type TableDefinition,
+  type TrackedChange,
+} from "@skein/mysql";
 import { dmErrors } from "../../errors.ts";
 
 /** One warning per collation, however many columns have it. `known` are those of a TiDB target. */
-export function collationRisks(collations: Iterable<string>, dialect: DdlDialect, known?: ReadonlySet<string>): CodedError[] {
+export function collationRisks(
+  collations: Iterable<string>,
+  sources: readonly ServerFlavor[],
+  dialect: DdlDialect,
+  known?: ReadonlySet<string>,
+): CodedError[] {
+  const isOtherFamily = sources.some((flavor) => (flavor === "mariadb") !== (dialect === "mariadb"));
   return [...new Set(collations)].flatMap((own) => {
     const other = canonicalCollation(mapCollation(own, dialect, known).name);
-    return own === other || isEquivalent(own, other) ? [] : dmErrors.nearestCollation([own, other]);
+    if (own !== other) return isEquivalent(own, other) ? [] : dmErrors.nearestCollation([own, other]);
+    // MariaDB takes MySQL's names, and keeps its own rules for them.
+    return isOtherFamily && hasOtherRules(own, other) ? dmErrors.nearestCollation([own, `another ${other}`]) : [];
   });
 }
 
@@ -26,11 +41,11 @@ function isEquivalent(own: string, other: string): boolean {
   return [own, other].every((name) => /^utf8mb4_.*(?:0900_|(?<!general_|unicode_|520_)nopad_)/.test(name)) && !hasOtherRules(own, other);
 }
 
-/** Whether the other family's nearest collation has lost the language, or treats accents or letter case differently. */
+/** Whether the other family's nearest collation treats accents or letter case differently. Each family has its own rules for a language. */
 export function hasOtherRules(own: string, other: string): boolean {
   const [was, now] = [own, other].map((name) =>
     /(?:(?<=utf8mb4_)(\w+_)?0900_|uca1400_((?!nopad)[^_]+_)?(?:nopad_)?)(a._c.\w*)$/.exec(name),
   );
   const hasLanguage = (parts: RegExpExecArray) => (parts[1] ?? parts[2]) !== undefined;
-  return was != null && now != null && (was[3] !== now[3] || hasLanguage(was) !== hasLanguage(now));
+  return was != null && now != null && (was[3] !== now[3] || hasLanguage(was) || hasLanguage(now));
 }

@@ -235,7 +235,7 @@ test.each([
 test.each([
   ["ru_0900_ai_ci", "uca1400_nopad_ai_ci", true],
   ["uca1400_nopad_ai_cs", "0900_as_cs", true],
-  ["nb_0900_ai_ci", "uca1400_danish_nopad_ai_ci", false],
+  ["nb_0900_ai_ci", "uca1400_danish_nopad_ai_ci", true],
   ["0900_ai_ci", "uca1400_nopad_ai_ci", false],
 ])("%s becomes %s, and cascades may miss rows: %s", (own, other, isRisk) => {
   const table = (collation: string) =>
