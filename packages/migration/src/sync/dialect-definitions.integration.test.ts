@@ -255,6 +255,7 @@ test.each([
 
 test("MySQL's CREATE TABLE IF NOT EXISTS makes no table while a view has the name", async () => {
   const logged = `CREATE TABLE IF NOT EXISTS v (a INT); CREATE VIEW gone AS SELECT 1; CREATE TABLE IF NOT EXISTS gone (a INT); DROP VIEW gone;
+    CREATE VIEW moved AS SELECT 1; CREATE TABLE IF NOT EXISTS moved (a INT); RENAME TABLE moved TO there;
     CREATE TABLE IF NOT EXISTS w (a INT); INSERT w VALUES (1); RENAME TABLE w TO kept; CREATE VIEW w AS SELECT 1`;
   await catchUp(await prepare(mysql8, mariadb10, { copied: "CREATE VIEW v AS SELECT 1", logged }));
   expect(await mariadb10.sql("SHOW TABLES FROM d")).toEqual([{ Tables_in_d: "kept" }]);
