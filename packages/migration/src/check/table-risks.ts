@@ -5,7 +5,14 @@ import type { Connection, TableDefinition } from "@skein/mysql";
 import { losesJsonTypes } from "../sync/server-defaults.ts";
 import type { FilterRisks } from "./core/filter-risks.ts";
 import { regexRisks, unloggedRisks, versionRisks } from "./core/generated-risks.ts";
-import { fullTextRisks, keyOrderRisks, memberCascadeRisks, staleDeleteRisks, virtualIndexRisks } from "./core/missed-cascades.ts";
+import {
+  fullTextRisks,
+  keyOrderRisks,
+  memberCascadeRisks,
+  staleDeleteRisks,
+  unpaddedCharRisks,
+  virtualIndexRisks,
+} from "./core/missed-cascades.ts";
 import { cascadeRisks, checkedKeyRisks, jsonRisks, partitionRisks, valueRisks } from "./core/value-risks.ts";
 import { unknownZoneRisks } from "./unknown-zones.ts";
 
@@ -74,6 +81,7 @@ function replicationRisks(
     ...checkedKeyRisks(own, isMigrated, cascadesUpdates),
     ...(logsCascades.target ? memberCascadeRisks(own) : []),
     ...(target.flavor === "mariadb" ? virtualIndexRisks(there ?? own) : []),
+    ...(source.flavor === "mysql" && target.flavor === "mariadb" ? unpaddedCharRisks(own) : []),
     ...(source.flavor === "mariadb" && cascadesInMysqlInnodb ? fullTextRisks(there ?? own) : []),
     ...risks,
   ];

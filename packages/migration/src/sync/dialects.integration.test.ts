@@ -2,10 +2,13 @@
 
 import { mkdtempDisposable } from "node:fs/promises";
 import { tmpdir } from "node:os";
+import { openConnection } from "@skein/mysql";
 import { type DatabaseServer, startMariadb, startMysql } from "@skein/servers";
 import { afterAll, beforeAll, describe, expect, test } from "vitest";
 import { checkTask } from "../check/check-task.ts";
+import { loadCopyState } from "../copy/copy-store.ts";
 import { createCopyUnit } from "../copy/copy-unit.ts";
+import { endpointOf } from "../endpoint.ts";
 import { asCodedError } from "../errors.ts";
 import { withNextStep } from "../next-step.ts";
 import { testSubtask } from "../testing/subtask.ts";
@@ -14,6 +17,7 @@ import {
   catchUp,
   check,
   comparingRows,
+  copyWith,
   doubtsOf,
   dumpAndLoad,
   type History,
@@ -591,4 +595,27 @@ test.each([
   const config = await prepare(mariadb10, mysql9, { copied, logged: `ALTER TABLE t ${clause}` });
   await mysql9.sql("UPDATE d.t SET w = 1 WHERE n = 22000");
   expect(await warningsOf(config)).toMatchObject([{ code: 36174 }]);
+});
+
+test("a cascade over a CHAR key without padding is reported where it misses a row", async () => {
+  const copied = `CREATE TABLE p (k CHAR(9) PRIMARY KEY) COLLATE utf8mb4_0900_ai_ci; INSERT p VALUES ('Straße');
+    CREATE TABLE c (id INT PRIMARY KEY, k CHAR(9), FOREIGN KEY (k) REFERENCES p (k) ON DELETE SET NULL) COLLATE utf8mb4_0900_ai_ci;
+    INSERT c VALUES (1, 'Strasse')`;
+  const seen = async (target: DatabaseServer) => {
+    const doubts = await doubtsOf(await prepare(mysql8, target, { copied, logged: "DELETE FROM p" }));
+    return [(await target.sql("SELECT k FROM d.c"))[0]?.["k"], doubts.some(({ detail }) => detail.includes("ß for ss"))];
+  };
+  for (const target of [mariadb10, mariadb11]) expect(await seen(target)).toEqual(["Strasse", true]);
+  expect(await seen(mysql9)).toEqual([null, false]);
+});
+
+test("a sequence replaces a table that replication has not met yet", async () => {
+  const logged = "CREATE OR REPLACE SEQUENCE t; DO NEXTVAL(t)";
+  const config = { ...(await prepare(mariadb10, mariadb11, { copied: "DO 0", logged: "CREATE TABLE t (n BIGINT)" })), meta: null };
+  await copyWith({ ...config, name: "whole", mode: "all" });
+  await using connection = await openConnection(world, endpointOf(config.to), { mode: "bytes" });
+  const copy = await loadCopyState(connection, { ...config, name: "whole" }, "mariadb");
+  await mariadb10.sql(`USE d; ${logged}`);
+  await catchUp({ ...config, name: "whole", mode: "all" }, world, copy);
+  expect(await mariadb11.sql("SELECT NEXTVAL(d.t) n")).toEqual([{ n: "1001" }]);
 });

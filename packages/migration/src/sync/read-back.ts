@@ -14,6 +14,7 @@ import {
   typeFacts,
   withDefaultSchema,
 } from "@skein/mysql";
+import { tableKind } from "../copy/core/row-rules.ts";
 import { withoutExtracted } from "../extracted/core/columns.ts";
 import { type Router, withSourceKeys } from "../filter/core/router.ts";
 import type { Target } from "../target/target.ts";
@@ -81,7 +82,7 @@ export class ReadBack {
     const wasSame = [...before.values()].every(({ tracked, target }) =>
       tracked === undefined ? target === null : target !== null && hasSameColumns(tracked, target),
     );
-    if (!wasSame) return this.#follow(followed);
+    if (!wasSame && !(await this.#areSequences(names, signal))) return this.#follow(followed);
     const found = [];
     for (const place of names)
       found.push({ place, tracked: tracker.table(place.schema, place.name), there: await this.#fromTarget(place, signal) });
@@ -120,6 +121,15 @@ export class ReadBack {
       missing.push(...lacks.map((column) => `${schema}.${name}.${column.name}`));
     }
     return missing;
+  }
+
+  /** The tracker does not interpret their statements, and one may have replaced a table. */
+  async #areSequences(names: readonly PlaceName[], signal: AbortSignal): Promise<boolean> {
+    for (const place of names) {
+      const there = await this.#fromTarget(place, signal);
+      if (there === null || tableKind(there) !== "sequence") return false;
+    }
+    return true;
   }
 
   #follow({ statements, session }: Followed): TrackedChange[] {

@@ -5,7 +5,7 @@
  */
 
 import type { CodedError } from "@skein/base";
-import { findColumn, quoteIdentifier, quoteTable, type TableDefinition } from "@skein/mysql";
+import { findColumn, isNoPad, quoteIdentifier, quoteTable, type TableDefinition } from "@skein/mysql";
 import { dmErrors } from "../../errors.ts";
 import { type ForeignKeyLink, isCascading } from "../../sync/core/foreign-key-roles.ts";
 import { hasRowKey } from "./structure.ts";
@@ -100,4 +100,15 @@ export function fullTextRisks({ schema, name, foreignKeys, indexes }: TableDefin
       onDelete?.toUpperCase() === "CASCADE" || (isCascading([onDelete, onUpdate]) && columns.some((column) => searched.includes(column))),
   );
   return searched.length > 0 && isReached ? [dmErrors.cascadeOverFullText([quoteTable(schema, name)])] : [];
+}
+
+/** From MySQL to MariaDB, which compares a CHAR with its padding, so that a character and its expansion differ. */
+export function unpaddedCharRisks({ schema, name, columns, foreignKeys }: TableDefinition): CodedError[] {
+  const cascaded = foreignKeys.flatMap((key) => (isCascading([key.onDelete, key.onUpdate]) ? key.columns : []));
+  return columns.flatMap(({ name: column, type }) => {
+    const collation = type.collation ?? "binary";
+    if (!cascaded.includes(column) || type.name !== "char" || !isNoPad(collation) || /bin(?:ary)?$/.test(collation)) return [];
+    const place = `${quoteTable(schema, name)}.${quoteIdentifier(column)}`;
+    return dmErrors.otherCollation([place, collation, "one that does not take ß for ss in a CHAR"]);
+  });
 }

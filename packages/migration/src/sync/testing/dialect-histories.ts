@@ -72,6 +72,10 @@ export const conversion = (from: string, value: string, to: string): History => 
 });
 
 export const fromMariadb: Record<string, History> = {
+  "checks whose outermost operator is arithmetic": {
+    copied: "CREATE TABLE t (a INT, b INT, CHECK ((a = 1) + (b = 1)), CHECK (a << b)); INSERT t VALUES (1, 2)",
+    logged: "ALTER TABLE t ADD CHECK (((a > 0) * (b > 0))); INSERT t VALUES (2, 1)",
+  },
   "a versioned table with period columns of its own": {
     copied: `CREATE TABLE t (id INT PRIMARY KEY, v INT, s TIMESTAMP(6) AS ROW START INVISIBLE, e TIMESTAMP(6) AS ROW END INVISIBLE,
       PERIOD FOR SYSTEM_TIME (s, e)) WITH SYSTEM VERSIONING; INSERT t VALUES (1, 1), (2, 2)`,

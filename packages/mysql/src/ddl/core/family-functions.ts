@@ -30,10 +30,16 @@ export function readsBytes(sql: string): boolean {
 
 /** MariaDB takes any number as a check. MySQL needs a comparison, or a function that it knows to be boolean. */
 export function asCondition(sql: string): string {
-  const outermost = withCalls(codeOf(sql), (name) => (name === "" ? undefined : ` ${name} `)).replaceAll(/\bcase\b.*\bend\b/gis, "");
+  const outermost = outermostLevel(codeOf(sql).trim()).replaceAll(/\bcase\b.*\bend\b|<<|>>/gis, "");
   const condition =
     /[<=>!]|&&|\|\||\b(?:and|x?or|not|in|is\w*|between|r?like|regexp(?:_like)?|member|true|false|(?:st_|mbr)\w+|json_\w*(?:valid|contains|overlaps)\w*)\b/i;
   return condition.test(outermost) ? sql : `(${sql}) <> 0`;
+}
+
+/** Without what stands in parentheses, unless they enclose all of it. */
+function outermostLevel(code: string): string {
+  const level = withCalls(code, (name) => ` ${name} `);
+  return level.trim() === "" && code.startsWith("(") ? outermostLevel(code.slice(1, -1).trim()) : level;
 }
 
 /** Calls of MySQL that MariaDB spells in another way. */
