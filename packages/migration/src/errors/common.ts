@@ -129,7 +129,7 @@ export const commonErrors = {
     26110,
     (column: string) =>
       `cascades miss rows whose ${column} differs from the parent's key by trailing spaces, which the target's collation counts`,
-    "No action is needed if the keys never end in spaces. Otherwise please create both tables in the target with utf8mb4_unicode_520_ci.",
+    "No action is needed if the keys never end in spaces, and are not a CHAR on one side and a VARCHAR on the other. Otherwise please create both tables in the target with utf8mb4_unicode_520_ci.",
   ),
   otherCollation: check(
     26130,

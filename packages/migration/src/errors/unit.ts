@@ -294,6 +294,12 @@ export const unitErrors = {
     "The task continues from the checkpoint that the target has. To avoid this, set `innodb_flush_log_at_trx_commit = 1` there.",
     { scope: "downstream" },
   ),
+  targetUpgraded: syncUnit(
+    36204,
+    (former: string, present: string) => `the target's version has changed from ${former} to ${present}`,
+    "No action is needed: the task resumes by itself from its checkpoint, with the new version's defaults.",
+    { scope: "downstream", level: "medium" },
+  ),
   progressUnfit: syncUnit(
     36181,
     (problem: string) => `the progress of an earlier run does not fit the task's present settings: ${problem}`,

@@ -1,6 +1,9 @@
+import { mkdtempDisposable } from "node:fs/promises";
+import { tmpdir } from "node:os";
 import { startMariadb } from "@skein/servers";
 import { expect, test } from "vitest";
 import { testSubtask } from "../testing/subtask.ts";
+import { catchUp } from "./testing/history.ts";
 import { start, synced, world } from "./testing/running-unit.ts";
 
 test("a dead target is the blocker until it is back, even before a table's first change", async () => {
@@ -19,4 +22,22 @@ test("a dead target is the blocker until it is back, even before a table's first
   await synced(running, config);
   await expect.poll(() => running.unit.status(), { timeout: 30_000 }).toMatchObject({ sync: { blocker: null } });
   expect(await target.sql("SELECT id FROM d.t")).toEqual([{ id: "1" }]);
+});
+
+test("a target that comes back in another series ends the run, so that new tables keep their collation", async () => {
+  await using folder = await mkdtempDisposable(`${tmpdir()}/skein-upgrade-`);
+  const dataFolder = `${folder.path}/data`;
+  await using source = await startMariadb(world, { release: "mariadb" });
+  await using before = await startMariadb(world, { release: "mariadb", dataFolder });
+  const config = testSubtask(source, before);
+  const running = start(config);
+  await synced(running, config);
+  await source.sql("CREATE DATABASE d; CREATE TABLE d.early (s CHAR(1) CHARSET utf8mb4)");
+  await synced(running, config);
+  await before.stop();
+  await using after = await startMariadb(world, { release: "mariadb-11", dataFolder, port: before.port });
+  await source.sql("CREATE TABLE d.t (s CHAR(1) CHARSET utf8mb4)");
+  expect((await running.ended).error).toMatchObject({ code: 36204 });
+  await catchUp(config);
+  expect(await after.sql("SHOW FULL COLUMNS FROM d.t")).toMatchObject([{ Collation: "utf8mb4_general_ci" }]);
 });

@@ -19,6 +19,7 @@ import { Control, ignoreServerRefusal } from "./control.ts";
 import { classifyTargetErrno, isIgnorableDdlErrno, statementHead } from "./core/classify.ts";
 import type { CommitMark } from "./core/commit-marks.ts";
 import { createFenceTables, metaTable } from "./core/meta-tables.ts";
+import { seriesOf } from "./core/series.ts";
 import { strictMode } from "./core/strictness.ts";
 import { type DdlSession, executeDdl, prepareDdlSession } from "./execute-ddl.ts";
 import { Fence } from "./fence.ts";
@@ -501,6 +502,7 @@ class FencedTarget implements Target {
     });
     this.#open.add(connection);
     try {
+      if (seriesOf(connection) !== seriesOf(this)) throw dmErrors.targetUpgraded([seriesOf(this), seriesOf(connection)]);
       await connection.execute("SET SESSION TRANSACTION ISOLATION LEVEL READ COMMITTED", signal);
       // It would turn a long list of rows into a join, which may search a poor index once for each. Older versions lack the setting.
       if (this.flavor === "mariadb")

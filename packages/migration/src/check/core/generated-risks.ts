@@ -2,6 +2,7 @@
 import type { CodedError } from "@skein/base";
 import { type ColumnDefinition, type Connection, findColumn, quoteIdentifier, quoteTable, type TableDefinition } from "@skein/mysql";
 import { dmErrors } from "../../errors.ts";
+import { seriesOf } from "../../target/core/series.ts";
 import { type Computed, conversionsOf } from "./conversions.ts";
 import {
   comparesPadded,
@@ -61,8 +62,7 @@ export function versionRisks(
   from: Pick<Connection, "flavor" | "serverVersion">,
   to: Pick<Connection, "flavor" | "serverVersion" | "isTiDB">,
 ): CodedError[] {
-  const [own, other] = [from, to].map(({ serverVersion }) => serverVersion.split(".", 2).join("."));
-  if (from.flavor !== to.flavor || to.isTiDB || own === other) return [];
+  if (from.flavor !== to.flavor || to.isTiDB || seriesOf(from) === seriesOf(to)) return [];
   const { columns, checks } = existing ?? source;
   const table = quoteTable(source.schema, source.name);
   const hasChanged = (column: Computed) => {
