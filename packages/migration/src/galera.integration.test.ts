@@ -1,7 +1,7 @@
 import { readdir, rm } from "node:fs/promises";
 import { join } from "node:path";
 import type { World } from "@skein/base";
-import { openConnection } from "@skein/mysql";
+import { currentPosition, openConnection } from "@skein/mysql";
 import { createGalera, type DatabaseServer, type DatabaseServerOptions, startMariadb, whyNotGalera } from "@skein/servers";
 import { beforeEach, describe, expect, test } from "vitest";
 import { checkTask } from "./check/check-task.ts";
@@ -134,7 +134,7 @@ describe("a Galera cluster", () => {
 
   test.each([
     ["stops at a node that numbers differently", true],
-    ["continues on a node that numbers alike", false],
+    ["continues on a node that numbers alike, with a warning although the first one is back", false],
   ])("an interrupted copy %s", async (_name, isRenumbered) => {
     await using servers = await startServers(sharedId);
     const { first, second, target, taskOn } = servers;
@@ -146,8 +146,10 @@ describe("a Galera cluster", () => {
     await caughtUp(second);
     if (isRenumbered) await expect(copyWith(taskOn(second))).rejects.toMatchObject({ code: 36203 });
     const config = taskOn(isRenumbered ? first : second);
-    await catchUp(config, world, await copied(config));
+    const copy = await copied(config);
+    await catchUp(taskOn(first), world, copy);
     await expectEqual(first, target, "d");
+    expect((await doubtsOf(taskOn(first))).map(({ code }) => code)).toEqual(isRenumbered ? [] : [36193]);
   });
 
   test("a node that returns by a state transfer stops the task, since its binlog lacks what it missed", async () => {
@@ -163,6 +165,50 @@ describe("a Galera cluster", () => {
     await second.restart();
     await expect.poll(() => caughtUp(second).then(Boolean, () => false), { timeout: 60_000 }).toBe(true);
     await expect(catchUp(taskOn(second))).rejects.toMatchObject({ code: 36155 });
+  });
+
+  test("a full task that is continued on a node that numbers differently stops", async () => {
+    await using servers = await startServers(sharedId);
+    const { first, second, taskOn } = servers;
+    await writeLocally(first);
+    await insert(first);
+    const copy = await copied({ ...taskOn(first), mode: "full" });
+    await insert(first);
+    await expect(catchUp(taskOn(second), world, copy)).rejects.toMatchObject({ code: 36203 });
+  });
+
+  test("a task without GTIDs stops at another node with the same server id, even if its files look alike", async () => {
+    await using servers = await startServers(sharedId);
+    const { first, second, taskOn } = servers;
+    const byFile = (node: DatabaseServer) => ({ ...taskOn(node), enableGtid: false });
+    const seconds = Math.ceil(world.clock.nowMs() / 1000) + 5;
+    for (const node of [first, second]) {
+      await caughtUp(node);
+      while ((await node.sql("SHOW MASTER STATUS"))[0]?.["File"] !== "mysql-bin.000006")
+        await node.sql(`SET timestamp = ${seconds}; FLUSH BINARY LOGS`);
+    }
+    await catchUp(byFile(first), world, await copied(byFile(first)));
+    await insert(first);
+    await caughtUp(second);
+    await expect(catchUp(byFile(second))).rejects.toMatchObject({ code: 36102 });
+  });
+
+  test("a start from GTIDs is warned of unless its file and offset show them to be the node's own", async () => {
+    await using servers = await startServers(ownIds);
+    const { first, second, taskOn } = servers;
+    await writeLocally(second);
+    await insert(first);
+    await using connection = await openConnection(world, endpointOf(taskOn(first).from), { mode: "text" });
+    const { file, offset, gtidSet } = await currentPosition(connection);
+    await insert(first);
+    await caughtUp(second);
+    const meta = { binlogName: file, binlogPos: offset, binlogGtid: gtidSet?.toString() ?? "" };
+    const only = { ...emptyTableFilter, doDbs: ["skein_mark"] };
+    const codesOn = async (node: DatabaseServer, name: string) =>
+      (await doubtsOf({ ...taskOn(node), name, mode: "incremental", meta, blockAllowList: only })).map(({ code }) => code);
+    expect(await codesOn(first, "own")).toEqual([]);
+    await servers.target.sql("DROP DATABASE skein_mark");
+    expect(await codesOn(second, "other")).toEqual([36205]);
   });
 
   test("as the target is warned of if a table has no transactions", async () => {

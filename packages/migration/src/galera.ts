@@ -48,15 +48,28 @@ export async function galeraNode(server: Connection, signal: AbortSignal): Promi
   return { cluster, name: `${host}:${port}`, domain: gtidMode === "ON" ? domain : null, isWorking: status === "Primary" };
 }
 
-/** Reads the binlog from the last file that has a transaction. Undefined unless the source is a MariaDB node. */
+/** The same for a source. MySQL's clusters give a transaction one GTID, and each node an id of its own. */
+export async function numberingNode(source: Connection, signal: AbortSignal): Promise<GaleraNode | null> {
+  return source.flavor === "mariadb" ? await galeraNode(source, signal) : null;
+}
+
+/** For a task without GTIDs, which needs no trail. */
+export const plainMark = ({ cluster, name, domain }: GaleraNode): GaleraMark => ({ cluster, name, trail: emptyTrail(domain, "") });
+
+/** Tells another node from the former one under a new host name, which takes a restart. `seconds` are by the source's clock. */
+export async function wasUpAt(server: Connection, seconds: number, signal: AbortSignal): Promise<boolean> {
+  const sql = "SELECT UNIX_TIMESTAMP() - VARIABLE_VALUE FROM information_schema.GLOBAL_STATUS WHERE VARIABLE_NAME = 'Uptime'";
+  return Number((await server.query(sql, signal)).rows[0]?.[0]) <= seconds;
+}
+
+/** Reads the binlog of `node`, which is the source, from the last file that has a transaction. */
 export async function readGaleraMark(
   world: World,
   endpoint: MysqlEndpoint,
   source: Connection,
+  node: GaleraNode,
   signal: AbortSignal,
-): Promise<GaleraMark | undefined> {
-  const node = source.flavor === "mariadb" ? await galeraNode(source, signal) : null;
-  if (node === null) return undefined;
+): Promise<GaleraMark> {
   let trail = emptyTrail(node.domain, "");
   for (const { file } of (await listBinlogs(source, signal)).toReversed()) {
     const gtidSet = await mariadbGtidsByReading(source, { file, offset: firstOffset }, signal);
@@ -66,7 +79,7 @@ export async function readGaleraMark(
     trail = reader.trail;
     if (trail.transactionCount > 0) break;
   }
-  return { cluster: node.cluster, name: node.name, trail };
+  return { ...plainMark(node), trail };
 }
 
 /**

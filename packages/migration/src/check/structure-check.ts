@@ -116,11 +116,13 @@ export async function structureProblems(
     const isMigrated = (schema: string, table: string) => selection.filter.tableAllowed(schema, table);
     const filterRisks = createFilterRisks({ ...subtask, where: whereOf(subtask) }, isMigrated);
     const updating = new Set(definitions.flatMap(updatingParents));
+    const byName = new Map(definitions.map((each) => [quoteTable(each.schema, each.name), each]));
+    const definitionOf = (schema: string, table: string) => byName.get(quoteTable(schema, table)) ?? null;
     const migration = {
       source: connection,
       target,
       logsCascades: { source: hasCascades, target: targetLogsCascades },
-      replication: replicates ? { isMigrated, cascadesUpdates: (table: string) => updating.has(table), filterRisks } : null,
+      replication: replicates ? { isMigrated, cascadesUpdates: (table: string) => updating.has(table), definitionOf, filterRisks } : null,
     };
     for (const [index, own] of routed.entries()) {
       const { schema, table, extracted } = own.route;

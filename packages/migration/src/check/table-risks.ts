@@ -29,6 +29,8 @@ interface Replication {
   readonly isMigrated: (schema: string, table: string) => boolean;
   /** Whether the updates of a table, by its quoted name, cascade into a migrated one. */
   readonly cascadesUpdates: (table: string) => boolean;
+  /** Of another source table; null if it is not known. */
+  readonly definitionOf: (schema: string, table: string) => TableDefinition | null;
   readonly filterRisks: FilterRisks;
 }
 
@@ -71,7 +73,7 @@ function replicationRisks(
   own: TableDefinition,
   there: TableDefinition | null,
   { source, target, logsCascades }: Migration,
-  { isMigrated, cascadesUpdates, filterRisks }: Replication,
+  { isMigrated, cascadesUpdates, definitionOf, filterRisks }: Replication,
 ): CodedError[] {
   const risks = [...unloggedRisks(own, there, source), ...filterRisks(own, there, logsCascades.source)];
   if (logsCascades.source) return [...staleDeleteRisks(own), ...risks];
@@ -81,7 +83,7 @@ function replicationRisks(
     ...checkedKeyRisks(own, isMigrated, cascadesUpdates),
     ...(logsCascades.target ? memberCascadeRisks(own) : []),
     ...(target.flavor === "mariadb" ? virtualIndexRisks(there ?? own) : []),
-    ...(source.flavor === "mysql" && target.flavor === "mariadb" ? unpaddedCharRisks(own) : []),
+    ...(source.flavor === "mysql" && target.flavor === "mariadb" ? unpaddedCharRisks(own, definitionOf) : []),
     ...(source.flavor === "mariadb" && cascadesInMysqlInnodb ? fullTextRisks(there ?? own) : []),
     ...risks,
   ];

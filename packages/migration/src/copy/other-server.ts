@@ -16,11 +16,12 @@ import {
 } from "@skein/mysql";
 import type { SubtaskConfig } from "../config/subtask-config.ts";
 import { endpointOf } from "../endpoint.ts";
-import { dmErrors } from "../errors.ts";
-import { confirmTrail, galeraNode, readGaleraMark } from "../galera.ts";
+import { dmErrors, isServerFault } from "../errors.ts";
+import { confirmTrail, galeraNode, numberingNode, plainMark, readGaleraMark, wasUpAt } from "../galera.ts";
 import { landmarkOf, readSourceLog } from "../relay/source-log.ts";
 import { beyondBinlogState } from "../sync/core/binlog-state.ts";
 import type { Landmark } from "../target/checkpoint-store.ts";
+import { replacedKey, storeWarning } from "../target/row-warning-store.ts";
 import type { CopyRun } from "./copy-run.ts";
 import type { Admission } from "./source-link.ts";
 
@@ -35,47 +36,79 @@ export async function readLandmark(
   connection: Connection,
   low: Position,
   signal: AbortSignal,
-): Promise<Landmark | undefined> {
-  // Its account may not be allowed to read the binlog.
-  if (mode === "full") return { owner: await logOwner(connection, signal), file: low.file, sizeBytes: low.offset, createdSeconds: 0 };
+): Promise<Landmark> {
   const endpoint = endpointOf(from);
-  const landmark = await landmarkOf(world, await readSourceLog(world, endpoint, signal), signal);
-  return landmark && { ...landmark, galera: enableGtid ? await readGaleraMark(world, endpoint, connection, signal) : undefined };
+  const node = await numberingNode(connection, signal);
+  const galera = node === null ? undefined : plainMark(node);
+  try {
+    const landmark = await landmarkOf(world, await readSourceLog(world, endpoint, signal), signal);
+    if (landmark !== undefined)
+      return {
+        ...landmark,
+        galera: node !== null && enableGtid ? await readGaleraMark(world, endpoint, connection, node, signal) : galera,
+      };
+  } catch (error) {
+    signal.throwIfAborted();
+    if (mode !== "full" || !isServerFault(error)) throw error;
+  }
+  // Such a task needs neither a binlog nor an account that may read it.
+  return { owner: await logOwner(connection, signal), file: low.file, sizeBytes: low.offset, createdSeconds: 0, galera };
 }
 
 /** @param landmark of the server on which the copy began; unknown if an earlier version began it */
 export function createAdmission(run: CopyRun, begin: Position, landmark: Landmark | undefined): Admission {
   const servers = new WeakMap<Connection, string>();
   let isAlone = true;
+  let hasWarned = false;
   return async (connection, signal) => {
     if (landmark === undefined) return;
-    const { owner, galera } = landmark;
-    const node = galera === undefined || servers.has(connection) ? null : await galeraNode(connection, signal);
-    if (node !== null && node.cluster === galera?.cluster && node.name !== galera.name) {
-      await confirmTrail(run.world, endpointOf(run.config.from), galera, node, signal);
-      isAlone = false;
-    }
-    const server = servers.get(connection) ?? (await logOwner(connection, signal));
+    const { owner } = landmark;
+    const server = servers.get(connection) ?? (await identify(run, landmark, connection, signal));
     servers.set(connection, server);
     // Once another server may have given a watermark, the first one can be behind too.
     isAlone &&= server === owner;
     if (isAlone) return;
-    const isReplicated = run.config.mode !== "full";
-    // Its nodes have the same rows, but may number their transactions differently.
-    if (!isReplicated && (await galeraNode(connection, signal))?.isWorking === true) return;
-    if (begin.gtidSet === null || (isReplicated ? !run.config.enableGtid : begin.gtidSet.isEmpty)) {
-      if (server === owner) return;
-      throw dmErrors.otherSource([formatPosition(begin), owner, server]);
-    }
-    const lows = isReplicated ? run.tables.flatMap(({ row }) => (row.state === "copying" ? (row.low?.gtidSet ?? []) : [])) : [];
-    const needed = lows.reduce((all, set) => gtidSetUnion(all, set), begin.gtidSet);
-    for (let waits = 0; ; waits++) {
-      const lacking = await lackedGtids(connection, needed, signal);
-      if (lacking === "") return;
-      if (waits === waitCountMax) throw dmErrors.sourceBehind([server, lacking]);
-      await run.world.clock.sleep(waitMs, signal);
-    }
+    await refuseBehind(run, { begin, owner, server }, connection, signal);
+    if (server === owner || hasWarned) return;
+    // The address may lead back before replication looks.
+    await storeWarning(run, replacedKey, dmErrors.sourceReplaced([owner, server]), signal);
+    hasWarned = true;
   };
+}
+
+/** The server's id, or the name of another node of the Galera cluster, since that may have the same id. */
+async function identify({ world, config }: CopyRun, landmark: Landmark, connection: Connection, signal: AbortSignal): Promise<string> {
+  const { galera, createdSeconds } = landmark;
+  const owner = await logOwner(connection, signal);
+  const node = galera === undefined ? null : await galeraNode(connection, signal);
+  if (node === null || node.cluster !== galera?.cluster || node.name === galera.name) return owner;
+  if (config.mode === "full") return node.name;
+  if (!config.enableGtid) return (await wasUpAt(connection, createdSeconds, signal)) ? node.name : owner;
+  await confirmTrail(world, endpointOf(config.from), galera, node, signal);
+  return node.name;
+}
+
+async function refuseBehind(
+  run: CopyRun,
+  { begin, owner, server }: { readonly begin: Position; readonly owner: string; readonly server: string },
+  connection: Connection,
+  signal: AbortSignal,
+): Promise<void> {
+  const isReplicated = run.config.mode !== "full";
+  // Its nodes have the same rows, but may number their transactions differently.
+  if (!isReplicated && (await galeraNode(connection, signal))?.isWorking === true) return;
+  if (begin.gtidSet === null || (isReplicated ? !run.config.enableGtid : begin.gtidSet.isEmpty)) {
+    if (server === owner) return;
+    throw dmErrors.otherSource([formatPosition(begin), owner, server]);
+  }
+  const lows = isReplicated ? run.tables.flatMap(({ row }) => (row.state === "copying" ? (row.low?.gtidSet ?? []) : [])) : [];
+  const needed = lows.reduce((all, set) => gtidSetUnion(all, set), begin.gtidSet);
+  for (let waits = 0; ; waits++) {
+    const lacking = await lackedGtids(connection, needed, signal);
+    if (lacking === "") return;
+    if (waits === waitCountMax) throw dmErrors.sourceBehind([server, lacking]);
+    await run.world.clock.sleep(waitMs, signal);
+  }
 }
 
 async function lackedGtids(connection: Connection, needed: GtidSet, signal: AbortSignal): Promise<string> {

@@ -410,6 +410,13 @@ export const unitErrors = {
     "Please point the source back to the former node and `resume-task`. If that is gone, `stop-task`, set `task-mode: incremental`, and `start-task --start-time` with a time before the task's last change. During the copy, start the task from scratch.",
     { scope: "upstream" },
   ),
+  foreignGtids: syncUnit(
+    36205,
+    (gtids: string, node: string) =>
+      `replication began at GTID ${gtids} of Galera node ${node}; if that GTID is from another node, changes were skipped or repeated`,
+    "If the dump or backup was taken on this node, no action is needed. Otherwise please run `validation repair --all-rows`.",
+    { level: "medium", scope: "upstream" },
+  ),
   valueChanged: syncUnit(
     36104,
     (column: string, value: string) => `column ${column} of the target would change the value ${value}`,

@@ -240,6 +240,7 @@ export class DefinitionGuard {
       replication: {
         isMigrated: (schema, table) => replication.tables.isWanted(schema, table),
         cascadesUpdates: (table) => this.#updatingParents.values().some((parents) => parents.includes(table)),
+        definitionOf: replication.tracked,
         filterRisks: replication.filterRisks,
       },
     };

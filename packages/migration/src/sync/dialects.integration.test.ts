@@ -619,3 +619,10 @@ test("a sequence replaces a table that replication has not met yet", async () =>
   await catchUp({ ...config, name: "whole", mode: "all" }, world, copy);
   expect(await mariadb11.sql("SELECT NEXTVAL(d.t) n")).toEqual([{ n: "1001" }]);
 });
+
+test("a cascade from a CHAR without padding into a VARCHAR is named by the precheck", async () => {
+  const copied = `ALTER DATABASE d COLLATE utf8mb4_0900_ai_ci; CREATE TABLE p (k CHAR(4) PRIMARY KEY);
+    CREATE TABLE c (k VARCHAR(9), FOREIGN KEY (k) REFERENCES p (k) ON DELETE SET NULL)`;
+  const config = await prepare(mysql8, mariadb10, { copied, logged: "DO 0" });
+  expect((await checkTask(world, [{ ...config, mode: "all", name: "fresh" }])).text).toMatch(/26130.*`d`.`c`.`k`/);
+});

@@ -206,12 +206,13 @@ describe.each(families)("%s: the source's binlog is reset", (family, startServer
   });
 });
 
-test("a binlog that is reset or replaced before replication begins stops the task, even if it has outgrown the copy's", async () => {
+const resetAfterCopy = "a binlog that is reset or replaced after a copy in mode %s stops the task, even if it has outgrown the copy's";
+test.each(["all", "full"] as const)(resetAfterCopy, async (mode) => {
   await using source = await startMariadb(world);
   await using target = await startMariadb(world);
   await source.sql("CREATE DATABASE c; CREATE TABLE c.t (id INT PRIMARY KEY); FLUSH LOGS");
   const config = testSubtask(source, target, { mode: "all" });
-  await using unit = createCopyUnit(world, config, { worker: "w1" });
+  await using unit = createCopyUnit(world, { ...config, mode }, { worker: "w1" });
   await unit.run(never);
   await using connection = await openConnection(world, endpointOf(config.to), { mode: "bytes" });
   const copy = await loadCopyState(connection, config, "mariadb");

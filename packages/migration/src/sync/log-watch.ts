@@ -23,13 +23,14 @@ import {
 } from "@skein/mysql";
 import { logsReceived, replicatedChangeProblems } from "../check/replicated-changes.ts";
 import { dmErrors, isServerFault } from "../errors.ts";
-import { confirmTrail, type GaleraMark, galeraNode, readGaleraMark } from "../galera.ts";
+import { galeraNode } from "../galera.ts";
 import { createdSecondsOf, landmarkOf, readSourceLog, type SourceLog } from "../relay/source-log.ts";
 import type { Landmark } from "../target/checkpoint-store.ts";
+import { replacedKey } from "../target/row-warning-store.ts";
 import { isWithoutBinlog } from "../target/target-errors.ts";
 import { isLaterFile } from "./core/binlog-names.ts";
-import { TrailReader } from "./core/galera-trail.ts";
 import type { LogOrder } from "./core/log-order.ts";
+import { type FileFate, NodeWatch } from "./node-watch.ts";
 import type { RowWarnings } from "./row-warnings.ts";
 import { fileOfLossyCrash } from "./source-crash.ts";
 import type { SourceLink } from "./source-link.ts";
@@ -52,27 +53,25 @@ export interface LogWatchOptions {
 }
 
 type LogPart = "before" | "through";
-/** If the landmark's file is purged, only GTIDs can show a reset since then. */
-type FileFate = "kept" | "purged" | "replaced";
 type Stream = AsyncIterable<readonly BinlogEvent[]>;
 
 const pollMs = 1000;
 const pollsPerRoleCheck = 5;
 const warningKey = "failover";
+const refusals = [dmErrors.logReset, dmErrors.renumberedGtids, dmErrors.otherSource];
 
 export class LogWatch {
   readonly #options: LogWatchOptions;
   #landmark: Landmark | null;
   #isUnchecked = false;
-  /** The Galera node that the run began on. */
-  #firstNode: string | undefined;
-  #trailReader: TrailReader | null = null;
+  readonly #nodes: NodeWatch;
   /** Applied before another server took the source's place, and not yet seen there. */
   #unconfirmed: GtidSet | null = null;
 
   constructor(options: LogWatchOptions) {
     this.#options = options;
     this.#landmark = options.landmark;
+    this.#nodes = new NodeWatch(options);
   }
 
   /** Throws 36155 unless the source's binlog continues the one that was last seen, and has the copy's `watermarks`. */
@@ -89,13 +88,14 @@ export class LogWatch {
     await this.#refuseReuse(outside, log, "before", signal);
     await this.#refuseReuse(beyond, log, "through", signal);
     // Before the new landmark is kept, since no later run notices the change.
-    const galera = await this.#checkGalera(log.owner, outside.length > 0 ? files : "kept", signal);
+    await this.#nodes.check(known, log.owner, outside.length > 0 ? files : "kept", signal);
     if (known?.owner === log.owner) {
       await this.#warnOfReceived(known, log, signal);
-      const crashed = await fileOfLossyCrash(world, log, known, this.#options.isMigrated, signal);
+      const hasItsFiles = known.galera === undefined || known.galera.name === this.#nodes.mark?.name;
+      const crashed = hasItsFiles ? await fileOfLossyCrash(world, log, known, this.#options.isMigrated, signal) : null;
       if (crashed !== null) this.#options.warnings.raise("crashed", () => dmErrors.sourceCrashed([crashed]));
     } else if (known !== null) await this.#warnOfFailover(known, log, watermarks, signal);
-    this.#note({ ...now, galera });
+    this.#note(now);
   }
 
   /** Call when the stream opens another connection to the source. */
@@ -110,12 +110,9 @@ export class LogWatch {
         this.#isUnchecked = false;
         await this.check([], signal);
         const now = this.#landmark;
-        if (now !== null && (now.owner !== this.#options.owner || now.galera?.name !== this.#firstNode)) this.#options.onMoved();
+        if (now !== null && (now.owner !== this.#options.owner || this.#nodes.hasMoved)) this.#options.onMoved();
       }
-      if (this.#trailReader !== null && this.#landmark !== null) {
-        for (const event of events) this.#trailReader.read(event);
-        this.#note(this.#landmark);
-      }
+      if (this.#nodes.read(events) && this.#landmark !== null) this.#note(this.#landmark);
       yield events;
     }
   }
@@ -136,38 +133,12 @@ export class LogWatch {
       } catch (error) {
         signal.throwIfAborted();
         // The stream decides whether the source is lost.
-        if (!isServerFault(error) || dmErrors.logReset.is(error) || dmErrors.renumberedGtids.is(error)) throw error;
+        if (!isServerFault(error) || refusals.some((refusal) => refusal.is(error))) throw error;
         // MariaDB turns its binlog off when it cannot begin a new file, and the stream just falls silent.
         if (isWithoutBinlog(error)) throw error;
         world.log.debug("the source's binlog is checked later", { error });
       }
     }
-  }
-
-  /** Throws 36203 if the source is another node of the cluster, or has another node's files, and the task's GTIDs mean something else there. */
-  async #checkGalera(owner: string, files: FileFate, signal: AbortSignal): Promise<GaleraMark | undefined> {
-    const { world, endpoint, order, warnings } = this.#options;
-    const source = await this.#options.source.get(signal);
-    const node = order.by === "gtid" && source.flavor === "mariadb" ? await galeraNode(source, signal) : null;
-    const [knownOwner, known] = [this.#landmark?.owner, this.#landmark?.galera];
-    if (node === null) {
-      this.#trailReader = null;
-      return undefined;
-    }
-    const isSameNode = knownOwner === owner && (known?.name ?? node.name) === node.name;
-    const isSameCluster = known?.cluster === node.cluster;
-    if (!isSameNode || files !== "kept") {
-      const isConfirmed = isSameCluster && (await confirmTrail(world, endpoint, known, node, signal));
-      // After a state transfer it numbers on from where it left, without the transactions that it missed.
-      if (isSameCluster && isSameNode && !isConfirmed && files === "replaced" && node.domain === null)
-        throw dmErrors.logReset([formatPosition(this.#options.applied())]);
-      const present = isSameNode ? `${node.name} (with other files)` : node.name;
-      if (knownOwner === owner) warnings.raise("replaced", () => dmErrors.sourceReplaced([known?.name ?? owner, present]));
-    }
-    const mark = isSameCluster ? { ...known, name: node.name } : await readGaleraMark(world, endpoint, source, signal);
-    if (!isSameCluster || this.#trailReader === null) this.#trailReader = mark === undefined ? null : new TrailReader(mark.trail);
-    this.#firstNode ??= node.name;
-    return mark;
   }
 
   /** A source may become a replica at any time, and its binlog then just falls silent. */
@@ -201,7 +172,7 @@ export class LogWatch {
   /** GTIDs do not show a replica's filters, skipped transactions or writes of its own, nor what was applied ahead of the checkpoint. */
   async #warnOfFailover(known: Landmark, log: SourceLog, watermarks: readonly Position[], signal: AbortSignal): Promise<void> {
     const { world, endpoint, warnings } = this.#options;
-    warnings.raise("replaced", () => dmErrors.sourceReplaced([known.owner, log.owner]));
+    warnings.raise(replacedKey, () => dmErrors.sourceReplaced([known.owner, log.owner]));
     // The copy has brought transactions that replication has yet to pass.
     const sets = [this.#options.applied(), ...watermarks].flatMap(({ gtidSet }) => gtidSet ?? []);
     if (log.flavor !== "mysql" || sets.length === 0) return;
@@ -221,8 +192,7 @@ export class LogWatch {
   }
 
   #note(landmark: Landmark): void {
-    const [{ galera }, trail] = [landmark, this.#trailReader?.trail];
-    this.#landmark = galera === undefined || trail === undefined ? landmark : { ...landmark, galera: { ...galera, trail } };
+    this.#landmark = { ...landmark, galera: this.#nodes.mark };
     this.#options.keep(this.#landmark);
   }
 

@@ -30,6 +30,7 @@ import type { TaskSubtasks } from "../shard/key-collisions.ts";
 import { openSourceShards, type SourceShards } from "../shard/source-shards.ts";
 import { formerShards, readTaskTables } from "../shard/task-tables.ts";
 import { createCheckpointStore } from "../target/checkpoint-store.ts";
+import { replacedKey } from "../target/row-warning-store.ts";
 import { openTarget, type Target } from "../target/target.ts";
 import type { Unit, UnitStatus } from "../unit.ts";
 import { Applier } from "./applier.ts";
@@ -303,7 +304,7 @@ class Syncer implements SyncUnit {
     const goesBack = former !== undefined && formerServer === server && start.file !== "" && comparePositions(start, former) < 0;
     // The binlog's watch knows only the server of a checkpoint or of this run's copy.
     const isUnwatched = isAnew || earlierCopy !== null;
-    if (isUnwatched && formerServer !== server) warnings.raise("replaced", () => dmErrors.sourceReplaced([formerServer, server]));
+    if (isUnwatched && formerServer !== server) warnings.raise(replacedKey, () => dmErrors.sourceReplaced([formerServer, server]));
     if (goesBack) warnings.raise("replay", () => dmErrors.replayedChanges([formatPosition(former)]));
     const durationMs = startOptions.safeModeDurationMs;
     const overlapEnd = overlapEndOf({ config, options: startOptions, copy, stored: stored.global, master }, safeUntil);

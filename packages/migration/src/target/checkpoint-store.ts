@@ -23,7 +23,6 @@ export interface Landmark {
   readonly createdSeconds: number;
   /** See `unloggedGtids`. */
   readonly unlogged?: string | undefined;
-  /** Only for a task that uses GTIDs. */
   readonly galera?: GaleraMark | undefined;
 }
 

@@ -24,6 +24,9 @@ export const surplusKey = (id: string): string => `${id} surplus`;
 /** The copy and replication may both find that a table has missed its filters. With one key, the status shows that once. */
 export const pastFiltersKey = (table: string): string => `${table} copied anew`;
 
+/** Of the warning that another server has taken the source's place, which the copy and replication may both find. */
+export const replacedKey = "replaced";
+
 /** Of the warning that a cutover leaves with the records of the task that it has stopped. */
 export const cutoverKey = "way back";
 

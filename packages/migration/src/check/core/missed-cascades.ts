@@ -103,12 +103,18 @@ export function fullTextRisks({ schema, name, foreignKeys, indexes }: TableDefin
 }
 
 /** From MySQL to MariaDB, which compares a CHAR with its padding, so that a character and its expansion differ. */
-export function unpaddedCharRisks({ schema, name, columns, foreignKeys }: TableDefinition): CodedError[] {
-  const cascaded = foreignKeys.flatMap((key) => (isCascading([key.onDelete, key.onUpdate]) ? key.columns : []));
-  return columns.flatMap(({ name: column, type }) => {
-    const collation = type.collation ?? "binary";
-    if (!cascaded.includes(column) || type.name !== "char" || !isNoPad(collation) || /bin(?:ary)?$/.test(collation)) return [];
-    const place = `${quoteTable(schema, name)}.${quoteIdentifier(column)}`;
-    return dmErrors.otherCollation([place, collation, "one that does not take ß for ss in a CHAR"]);
+export function unpaddedCharRisks(
+  { schema, name, columns, foreignKeys }: TableDefinition,
+  definitionOf: (schema: string, table: string) => TableDefinition | null,
+): CodedError[] {
+  return foreignKeys.flatMap((key) => {
+    const parent = definitionOf(key.referencedSchema ?? schema, key.referencedTable);
+    return (isCascading([key.onDelete, key.onUpdate]) ? key.columns : []).flatMap((column, at) => {
+      const types = [findColumn(columns, column)?.type, findColumn(parent?.columns ?? [], key.referencedColumns[at] ?? "")?.type];
+      const collation = types[0]?.collation ?? "binary";
+      if (!types.some((type) => type?.name === "char") || !isNoPad(collation) || /bin(?:ary)?$/.test(collation)) return [];
+      const place = `${quoteTable(schema, name)}.${quoteIdentifier(column)}`;
+      return dmErrors.otherCollation([place, collation, "one that does not take ß for ss in a CHAR"]);
+    });
   });
 }

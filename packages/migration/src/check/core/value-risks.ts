@@ -64,7 +64,7 @@ export function columnRisks(
   const other = column.type.collation;
   if (own != null && other != null && isCascaded(column, target)) {
     const differs = isTiDB ? own !== other.replace(/^utf8_/, "utf8mb3_") : isOtherFamily && hasOtherRules(own, other);
-    if (differs) risks.push(dmErrors.otherCollation([name, own, other]));
+    if (differs) risks.push(dmErrors.otherCollation([name, own, own === other ? "the other family's version of it" : other]));
   }
   if (existing === null && mayHideEmoji(column) && !hasDoubtfulLiteral(column)) risks.push(dmErrors.unprintableMember([name]));
   if (column.autoIncrement === true && counterMayLag(column, target, isTiDB)) risks.push(dmErrors.counterMayLag([name]));
