@@ -8,6 +8,7 @@ import type { SubtaskConfig } from "../config/subtask-config.ts";
 import { endpointOf } from "../endpoint.ts";
 import { isServerFault } from "../errors.ts";
 import { retiredBy } from "../shard/core/change.ts";
+import { LogOrder } from "../sync/core/log-order.ts";
 import { type LoggingServer, outlineEvent, parseEvent } from "../sync/core/logged-statement.ts";
 import { foldedKeyOf } from "../sync/core/table-key.ts";
 import { concernedNames } from "../sync/core/written-statement.ts";
@@ -57,10 +58,13 @@ export class NameChanges {
   async #readLog(connection: Connection, signal: AbortSignal): Promise<void> {
     const end = await endOfLog(connection, signal);
     using _turn = await this.#turn.acquire(signal);
-    if (comparePositions(this.#readUpTo, end) >= 0) return;
+    // The watermark may be from a server that has failed since.
+    const order = new LogOrder(this.#run.config.enableGtid && this.#readUpTo.gtidSet?.isEmpty === false ? "gtid" : "file");
+    if (order.reaches(this.#readUpTo, end)) return;
     const server = await readLoggingServer(connection, signal);
     const history = new LogHistory(this.#run.world, endpointOf(this.#run.config.from), async () => connection);
-    for await (const event of history.since({ ...this.#readUpTo, gtidSet: null }, signal)) {
+    const start = order.by === "gtid" ? this.#readUpTo : { ...this.#readUpTo, gtidSet: null };
+    for await (const event of history.sinceAnywhere(start, signal)) {
       if (comparePositions(event.end, end) > 0) break;
       if (event.kind === "query" && event.role === "statement") this.#note(event, server);
     }

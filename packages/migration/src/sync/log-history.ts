@@ -103,10 +103,15 @@ export class LogHistory {
     return this.#read(start, signal);
   }
 
-  /** Each with its session's default schema. By GTID where possible, since the position may be from another server. */
+  /** The same by GTID where possible, since the position may be from another server. */
+  sinceAnywhere(start: Position, signal: AbortSignal): AsyncGenerator<BinlogEvent, void, void> {
+    return this.#read(start, signal, start.gtidSet === null ? "position" : "gtid");
+  }
+
+  /** Each with its session's default schema. */
   async *statementsSince(start: Position, signal: AbortSignal): AsyncGenerator<{ outline: StatementOutline; defaultSchema: string }> {
     const server = await readLoggingServer(await this.#source(), signal);
-    for await (const event of this.#read(start, signal, start.gtidSet === null ? "position" : "gtid")) {
+    for await (const event of this.sinceAnywhere(start, signal)) {
       if (event.kind !== "query" || event.role !== "statement") continue;
       const outline = outlineEvent(event, server);
       if (outline !== null) yield { outline, defaultSchema: event.schema };
