@@ -8,7 +8,7 @@ import { checkTask } from "./check/check-task.ts";
 import { emptyTableFilter, type SubtaskConfig } from "./config/subtask-config.ts";
 import { loadCopyState } from "./copy/copy-store.ts";
 import { endpointOf } from "./endpoint.ts";
-import { catchUp, copyWith, doubtsOf } from "./sync/testing/history.ts";
+import { catchUp, copyWith, doubtsOf, prepare } from "./sync/testing/history.ts";
 import { expectEqual, never, start, synced, world } from "./sync/testing/running-unit.ts";
 import { plainStart, testSubtask } from "./testing/subtask.ts";
 import { openUnit } from "./worker/open-unit.ts";
@@ -139,6 +139,8 @@ describe("a Galera cluster", () => {
     await using servers = await startServers(sharedId);
     const { first, second, target, taskOn } = servers;
     if (isRenumbered) await writeLocally(second);
+    // So that the copy's file and offset lead nowhere on the second node.
+    await second.sql("FLUSH BINARY LOGS;".repeat(5));
     await insert(first);
     await target.sql("CREATE DATABASE d; CREATE TABLE d.t (id TINYINT PRIMARY KEY)");
     await expect(copyWith(taskOn(first))).rejects.toThrow(/range|change/);
@@ -209,6 +211,23 @@ describe("a Galera cluster", () => {
     expect(await codesOn(first, "own")).toEqual([]);
     await servers.target.sql("DROP DATABASE skein_mark");
     expect(await codesOn(second, "other")).toEqual([36205]);
+  });
+
+  test("as the target gets the same times on all its nodes", async () => {
+    await using cluster = createGalera(world);
+    const settings = { "default-time-zone": "+02:00" };
+    const nodes = [await cluster.addNode({ settings }), await cluster.addNode({ settings })] as const;
+    await using source = await startMariadb(world);
+    const copied = `CREATE TABLE t (id INT PRIMARY KEY, at TIMESTAMP NULL, due TIMESTAMP DEFAULT '2030-01-01 00:00:00');
+      INSERT t (id, at) VALUES (1, '2024-06-01 12:00:00')`;
+    const logged = `SET time_zone = '+05:30'; ALTER TABLE t MODIFY at DATETIME;
+      SET STATEMENT lock_wait_timeout = 5 FOR ALTER TABLE t ADD since DATETIME(6) DEFAULT NOW(6); /* größe */ RENAME TABLE t TO u`;
+    await catchUp(await prepare(source, nodes[0], { copied, logged }));
+    const sql = "SET STATEMENT time_zone = '+00:00' FOR SELECT *, DEFAULT(due) usual FROM d.u";
+    for (const node of nodes) {
+      await caughtUp(node);
+      expect(await node.sql(sql)).toEqual(await source.sql(sql));
+    }
   });
 
   test("as the target is warned of if a table has no transactions", async () => {

@@ -36,7 +36,7 @@ export interface GaleraMark {
 const cannotReadBinlog = 1236;
 
 /** Null for any other server. */
-export async function galeraNode(server: Connection, signal: AbortSignal): Promise<GaleraNode | null> {
+export async function galeraNode(server: Pick<Connection, "query">, signal: AbortSignal): Promise<GaleraNode | null> {
   const show = async (what: string, names: readonly string[]) => {
     const { rows } = await server.query(`SHOW GLOBAL ${what} WHERE Variable_name IN ('${names.join("', '")}')`, signal);
     return names.map((wanted) => rows.find(([name]) => name === wanted)?.[1] ?? "");

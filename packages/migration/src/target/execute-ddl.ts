@@ -1,5 +1,5 @@
 /** Runs a schema change on a connection of its own. */
-import { type Connection, MysqlServerError } from "@skein/mysql";
+import { type Connection, MysqlServerError, quoteText } from "@skein/mysql";
 import { ignoreServerRefusal, useExplicitTimestamps } from "./control.ts";
 import { nameLiteral } from "./core/meta-tables.ts";
 
@@ -58,4 +58,10 @@ async function leaveStrictMode(connection: Connection, signal: AbortSignal): Pro
     if (error instanceof MysqlServerError) return false;
     throw error;
   }
+}
+
+/** The other nodes of a Galera cluster run the statement's text in their own time zone, and without the microseconds of its time. */
+export async function forAllNodes(runner: Connection, sql: string, signal: AbortSignal): Promise<string> {
+  const [zone, time] = (await runner.query("SELECT @@time_zone, @@timestamp", signal)).rows[0] ?? [];
+  return `SET STATEMENT time_zone = ${quoteText(zone ?? "SYSTEM")}, timestamp = ${time} FOR ${sql}`;
 }

@@ -15,13 +15,14 @@ import {
 } from "@skein/mysql";
 import { fixedSession } from "../endpoint.ts";
 import { dmErrors } from "../errors.ts";
+import { galeraNode } from "../galera.ts";
 import { Control, ignoreServerRefusal } from "./control.ts";
 import { classifyTargetErrno, isIgnorableDdlErrno, statementHead } from "./core/classify.ts";
 import type { CommitMark } from "./core/commit-marks.ts";
 import { createFenceTables, metaTable } from "./core/meta-tables.ts";
 import { seriesOf } from "./core/series.ts";
 import { strictMode } from "./core/strictness.ts";
-import { type DdlSession, executeDdl, prepareDdlSession } from "./execute-ddl.ts";
+import { type DdlSession, executeDdl, forAllNodes, prepareDdlSession } from "./execute-ddl.ts";
 import { Fence } from "./fence.ts";
 import { missingMetaSchema } from "./meta-schema.ts";
 import { isSkeinServer } from "./skein-server.ts";
@@ -132,6 +133,7 @@ export async function openTarget(world: World, config: TargetConfig, options: Ta
     if (target.isTiDB) target.collations = new Set((await target.query("SHOW COLLATION", options.signal)).rows.map(([name]) => name ?? ""));
     else if (config.collations !== undefined) target.collations = new Set(config.collations);
     target.isSkein = await isSkeinServer(target, options.signal);
+    target.isGalera = target.flavor === "mariadb" && (await galeraNode(target, options.signal)) !== null;
   } catch (error) {
     await target[Symbol.asyncDispose]();
     throw error;
@@ -156,6 +158,7 @@ class FencedTarget implements Target {
   readonly sourceId: string;
   readonly metaSchema: string;
   isSkein = false;
+  isGalera = false;
   collations: ReadonlySet<string> | undefined;
   readonly #world: World;
   readonly #config: TargetConfig;
@@ -336,7 +339,7 @@ class FencedTarget implements Target {
         await prepareDdlSession(runner, options, signal);
         try {
           await this.#world.faults.at("target:ddl");
-          await executeDdl(runner, sql, signal);
+          await executeDdl(runner, this.isGalera ? await forAllNodes(runner, sql, signal) : sql, signal);
           if (this.isTiDB) await runner.execute("COMMIT", signal);
           unanswered = runner.id;
           return true;
