@@ -48,17 +48,20 @@ async function copied(config: SubtaskConfig) {
   return await loadCopyState(connection, config, "mariadb");
 }
 
-/** A World in which the first node's address leads to the second once the first has stopped. */
+/** A World in which the first node's address can `lead` to the second. `move` stops the first before. */
 function behindProxy(first: DatabaseServer, second: DatabaseServer) {
   let { port } = first;
   const connect: World["network"]["connect"] = (to, ...rest) =>
     world.network.connect(to.port === first.port ? { ...to, port } : to, ...rest);
+  const lead = () => {
+    port = second.port;
+  };
   const move = async (meanwhile: () => Promise<unknown>) => {
     await first.stop();
     await meanwhile();
-    port = second.port;
+    lead();
   };
-  return { proxied: { ...world, network: { ...world.network, connect } }, move };
+  return { proxied: { ...world, network: { ...world.network, connect } }, lead, move };
 }
 
 describe("a Galera cluster", () => {
@@ -167,6 +170,21 @@ describe("a Galera cluster", () => {
     await second.restart();
     await expect.poll(() => caughtUp(second).then(Boolean, () => false), { timeout: 60_000 }).toBe(true);
     await expect(catchUp(taskOn(second))).rejects.toMatchObject({ code: 36155 });
+  });
+
+  test("a stream that alone has moved to a node that numbers differently stops", async () => {
+    await using servers = await startServers(sharedId);
+    const { first, second, taskOn } = servers;
+    const { proxied, lead } = behindProxy(first, second);
+    await writeLocally(second);
+    await insert(first);
+    const running = start(taskOn(first), "w1", proxied, await copied(taskOn(first)));
+    await synced(running, taskOn(first));
+    await caughtUp(second);
+    lead();
+    for (const { ID } of await first.sql("SELECT ID FROM information_schema.PROCESSLIST WHERE COMMAND = 'Binlog Dump'"))
+      await first.sql(`KILL ${ID}`).catch(() => {});
+    expect((await running.ended).error).toMatchObject({ code: 36203, detail: expect.stringContaining(`:${second.port}, where`) });
   });
 
   test("a full task that is continued on a node that numbers differently stops", async () => {

@@ -48,11 +48,6 @@ export async function galeraNode(server: Pick<Connection, "query">, signal: Abor
   return { cluster, name: `${host}:${port}`, domain: gtidMode === "ON" ? domain : null, isWorking: status === "Primary" };
 }
 
-/** The same for a source. MySQL's clusters give a transaction one GTID, and each node an id of its own. */
-export async function numberingNode(source: Connection, signal: AbortSignal): Promise<GaleraNode | null> {
-  return source.flavor === "mariadb" ? await galeraNode(source, signal) : null;
-}
-
 /** For a task without GTIDs, which needs no trail. */
 export const plainMark = ({ cluster, name, domain }: GaleraNode): GaleraMark => ({ cluster, name, trail: emptyTrail(domain, "") });
 

@@ -17,7 +17,7 @@ import {
 import type { SubtaskConfig } from "../config/subtask-config.ts";
 import { endpointOf } from "../endpoint.ts";
 import { dmErrors, isServerFault } from "../errors.ts";
-import { confirmTrail, galeraNode, numberingNode, plainMark, readGaleraMark, wasUpAt } from "../galera.ts";
+import { confirmTrail, galeraNode, plainMark, readGaleraMark, wasUpAt } from "../galera.ts";
 import { landmarkOf, readSourceLog } from "../relay/source-log.ts";
 import { beyondBinlogState } from "../sync/core/binlog-state.ts";
 import type { Landmark } from "../target/checkpoint-store.ts";
@@ -38,7 +38,8 @@ export async function readLandmark(
   signal: AbortSignal,
 ): Promise<Landmark> {
   const endpoint = endpointOf(from);
-  const node = await numberingNode(connection, signal);
+  // MySQL's clusters give a transaction one GTID, and each node an id of its own.
+  const node = connection.flavor === "mariadb" ? await galeraNode(connection, signal) : null;
   const galera = node === null ? undefined : plainMark(node);
   try {
     const landmark = await landmarkOf(world, await readSourceLog(world, endpoint, signal), signal);

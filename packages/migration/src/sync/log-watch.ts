@@ -88,7 +88,7 @@ export class LogWatch {
     await this.#refuseReuse(outside, log, "before", signal);
     await this.#refuseReuse(beyond, log, "through", signal);
     // Before the new landmark is kept, since no later run notices the change.
-    await this.#nodes.check(known, log.owner, outside.length > 0 ? files : "kept", signal);
+    await this.#nodes.check(known, log, outside.length > 0 ? files : "kept", signal);
     if (known?.owner === log.owner) {
       await this.#warnOfReceived(known, log, signal);
       const hasItsFiles = known.galera === undefined || known.galera.name === this.#nodes.mark?.name;

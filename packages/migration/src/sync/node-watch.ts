@@ -1,20 +1,27 @@
 /** Notices that the source is another node of its Galera cluster. Nodes may share a server id, and number their transactions differently. */
 
 import type { World } from "@skein/base";
-import { type BinlogEvent, type Connection, formatPosition, type MysqlEndpoint, mariadbGtidsByReading, type Position } from "@skein/mysql";
+import {
+  type BinlogEvent,
+  type Connection,
+  formatPosition,
+  type MysqlEndpoint,
+  mariadbGtidsByReading,
+  openConnection,
+  type Position,
+} from "@skein/mysql";
 import { dmErrors } from "../errors.ts";
-import { confirmTrail, type GaleraMark, type GaleraNode, numberingNode, plainMark, readGaleraMark, wasUpAt } from "../galera.ts";
+import { confirmTrail, type GaleraMark, type GaleraNode, galeraNode, plainMark, readGaleraMark, wasUpAt } from "../galera.ts";
+import type { SourceLog } from "../relay/source-log.ts";
 import type { Landmark } from "../target/checkpoint-store.ts";
 import { replacedKey } from "../target/row-warning-store.ts";
 import { TrailReader } from "./core/galera-trail.ts";
 import type { LogOrder } from "./core/log-order.ts";
 import type { RowWarnings } from "./row-warnings.ts";
-import type { SourceLink } from "./source-link.ts";
 
 export interface NodeWatchOptions {
   readonly world: World;
   readonly endpoint: MysqlEndpoint;
-  readonly source: SourceLink;
   readonly order: LogOrder;
   readonly applied: () => Position;
   readonly warnings: Pick<RowWarnings, "raise">;
@@ -50,11 +57,13 @@ export class NodeWatch {
     return reader !== null;
   }
 
-  /** Throws if the task's positions mean something else on the node that the source is now. `owner` is its server id. */
-  async check(known: Landmark | null, owner: string, files: FileFate, signal: AbortSignal): Promise<void> {
+  /** Throws if the task's positions mean something else on the node that the source is now. */
+  async check(known: Landmark | null, { owner, flavor }: SourceLog, files: FileFate, signal: AbortSignal): Promise<void> {
     const { world, endpoint, order } = this.#options;
-    const source = await this.#options.source.get(signal);
-    const node = await numberingNode(source, signal);
+    if (flavor !== "mariadb") return;
+    // Like the stream's, it goes where the address leads now. The task's own connection may have stayed with the former node.
+    await using source = await openConnection(world, endpoint, { mode: "text", signal });
+    const node = await galeraNode(source, signal);
     if (node === null) {
       [this.#mark, this.#reader] = [undefined, null];
       return;
