@@ -68,6 +68,7 @@ export async function serveTarget(world: World, server: MemoryServer, atCommit: 
         [/^COMMIT$/, commit],
         [/^KILL (\d+)$/, kill],
         [/^SHOW PROCESSLIST$/, () => ({ rows: [...sessions.keys()].map((id) => [id, "root"]) })],
+        [/^SHOW GLOBAL VARIABLES WHERE /, () => ({ rows: [] })],
         [/^SELECT CONNECTION_ID\(\)/, () => ({ rows: [[session.id, "root"]] })],
         [/^SELECT 1 FROM information_schema.SCHEMATA/, () => ({ rows: [[1]] })],
         [/^CREATE TABLE IF NOT EXISTS (\S+) .*?(?:PRIMARY|UNIQUE) KEY [^(]*\((.*?)\)/s, create],
