@@ -262,8 +262,9 @@ export async function finishTargetTable(
   if (!isIndexed && options.nextNumber <= 1n) return;
   const found = await readTargetTable(target, route, signal);
   if (found === null) return;
-  const sql = isIndexed ? addIndexes({ schema: route.schema, name: route.table }, source, found.definition, dialectOf(target)) : null;
-  if (sql !== null) await runOwnAlter(target, found.definition, bytesOf(sql), { signal, schema: route.schema, assignments: asInSource });
+  const alters = isIndexed ? addIndexes({ schema: route.schema, name: route.table }, source, found.definition, dialectOf(target)) : [];
+  for (const sql of alters)
+    await runOwnAlter(target, found.definition, bytesOf(sql), { signal, schema: route.schema, assignments: asInSource });
   await raiseCounter(target, route, found, options.nextNumber, signal);
 }
 

@@ -125,8 +125,8 @@ test("a full-text index that MySQL 8.0 leaves out of date in a cascade is report
 
 test("a table that numbers its documents itself is copied in chunks of any order", async () => {
   for (const target of [other, mysql]) {
-    const copied = `CREATE TABLE t (id INT PRIMARY KEY, FTS_DOC_ID BIGINT UNSIGNED NOT NULL, body TEXT, UNIQUE FTS_DOC_ID_INDEX (FTS_DOC_ID),
-      FULLTEXT (body)); INSERT t SELECT 1000 - seq, seq, 'apple' FROM seq_1_to_900`;
+    const copied = `CREATE TABLE t (id INT PRIMARY KEY, FTS_DOC_ID BIGINT UNSIGNED NOT NULL, body TEXT, head TEXT, UNIQUE FTS_DOC_ID_INDEX (FTS_DOC_ID),
+      FULLTEXT (body), FULLTEXT (head)); INSERT t SELECT 1000 - seq, seq, 'apple', 'pear' FROM seq_1_to_900`;
     const usual = await prepare(mariadb, target, { copied: "DO 0", logged: copied });
     await copyWith({ ...usual, name: "chunked", mode: "full", meta: null, dumper: { ...usual.dumper, rows: 100 } });
     expect(await target.sql("SELECT id FROM d.t WHERE MATCH (body) AGAINST ('apple' IN BOOLEAN MODE)")).toHaveLength(900);

@@ -187,8 +187,8 @@ export function indexProblems(source: TableDefinition, existing: TableDefinition
   const isMissing = (index: IndexDefinition) =>
     !there.has(partsOf(index)) && (dialect !== "mariadb" || index.parts.every(({ column }) => column !== null));
   const indexes = source.indexes.filter((index) => index.kind !== "index" || isMissing(index));
-  const alter = addIndexes(existing, { ...source, indexes }, existing, dialect);
-  if (alter === null) return [];
+  const alter = addIndexes(existing, { ...source, indexes }, existing, dialect).join("; ");
+  if (alter === "") return [];
   return [
     {
       severity: "warn",

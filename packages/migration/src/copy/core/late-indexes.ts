@@ -27,16 +27,18 @@ export function withoutIndexes(table: TableDefinition, indexes: readonly IndexDe
   return { ...table, indexes: table.indexes.filter((index) => !indexes.includes(index)) };
 }
 
-/** One ALTER TABLE that adds the missing indexes; null if there are none. */
+/** The statements that add the missing indexes. InnoDB builds only one full-text index at a time. */
 export function addIndexes(
   name: { readonly schema: string; readonly name: string },
   source: TableDefinition,
   target: TableDefinition,
   dialect: "mysql" | "mariadb" | "tidb",
-): string | null {
+): string[] {
   const there = new Set(target.indexes.map((index) => index.name.toLowerCase()));
   const missing = lateIndexes(source).filter((index) => !there.has(index.name.toLowerCase()));
-  if (missing.length === 0) return null;
   const { indexes } = definitionToStatement({ ...source, indexes: missing });
-  return printStatement({ kind: "alterTable", table: name, changes: indexes.map((index) => ({ kind: "addIndex", index })) }, { dialect });
+  const groups = Map.groupBy(indexes, (index, at) => (index.kind === "fulltext" ? at : -1));
+  return Array.from(groups.values(), (group) =>
+    printStatement({ kind: "alterTable", table: name, changes: group.map((index) => ({ kind: "addIndex", index })) }, { dialect }),
+  );
 }
