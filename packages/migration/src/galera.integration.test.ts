@@ -107,6 +107,9 @@ describe("a Galera cluster", () => {
     await using unit = await openUnit("sync", { ...context, start: { ...plainStart, startTime } });
     const ended = unit.run(never);
     await expect.poll(() => unit.status(), { timeout: 30_000 }).toMatchObject({ sync: { synced: true } });
+    await expect
+      .poll(() => unit.status(), { timeout: 30_000 })
+      .toMatchObject({ sync: { warnings: expect.arrayContaining([expect.objectContaining({ code: 36193 })]) } });
     await unit.stop(10_000);
     await ended;
     expect(await target.sql("SELECT id FROM d.t")).toHaveLength(5);

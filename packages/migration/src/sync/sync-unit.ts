@@ -24,6 +24,7 @@ import { createExpressionFilter } from "../expression/core/expression-filter.ts"
 import { createEventFilter } from "../filter/core/event-filter.ts";
 import { createOnlineTables, OnlineDdl } from "../filter/core/online-ddl.ts";
 import { selectionOf, type TableSelection } from "../filter/core/table-selection.ts";
+import { galeraNode } from "../galera.ts";
 import type { Relay } from "../relay/relay.ts";
 import { openRelayedStream } from "../relay/relayed-stream.ts";
 import type { TaskSubtasks } from "../shard/key-collisions.ts";
@@ -304,7 +305,10 @@ class Syncer implements SyncUnit {
     const goesBack = former !== undefined && formerServer === server && start.file !== "" && comparePositions(start, former) < 0;
     // The binlog's watch knows only the server of a checkpoint or of this run's copy.
     const isUnwatched = isAnew || earlierCopy !== null;
-    if (isUnwatched && formerServer !== server) warnings.raise(replacedKey, () => dmErrors.sourceReplaced([formerServer, server]));
+    // Galera nodes may share an id.
+    const formerNode = isUnwatched ? (stored.global ?? earlierCopy)?.landmark?.galera?.name : undefined;
+    const [was, now] = formerNode === undefined ? [formerServer, server] : [formerNode, (await galeraNode(source, signal))?.name ?? server];
+    if (isUnwatched && was !== now) warnings.raise(replacedKey, () => dmErrors.sourceReplaced([was, now]));
     if (goesBack) warnings.raise("replay", () => dmErrors.replayedChanges([formatPosition(former)]));
     const durationMs = startOptions.safeModeDurationMs;
     const overlapEnd = overlapEndOf({ config, options: startOptions, copy, stored: stored.global, master }, safeUntil);
