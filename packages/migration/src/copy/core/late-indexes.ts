@@ -1,7 +1,8 @@
 /**
  * Secondary indexes are built faster from all rows at once than row by row, so a table that the copy makes gets them at its end.
  * Only those that nothing depends on meanwhile: keys that are not unique, of a table without foreign keys, and not the one that an
- * AUTO_INCREMENT column needs. A copy that is cut off finds them missing and builds them then.
+ * AUTO_INCREMENT column needs. Full-text indexes wait only if they have to.
+ * A copy that is cut off finds them missing and builds them then.
  */
 import { definitionToStatement, type IndexDefinition, printStatement, type TableDefinition } from "@skein/mysql";
 
