@@ -1,18 +1,17 @@
 /** Recognises the nodes of a Galera cluster, and whether the GTIDs of one mean the same on another. */
 import type { World } from "@skein/base";
 import {
-  type BinlogStreamOptions,
   type Connection,
   firstOffset,
   gtidSetContains,
   listBinlogs,
   type MysqlEndpoint,
   mariadbGtidsByReading,
-  openBinlogStream,
   openConnection,
   parseGtidSet,
 } from "@skein/mysql";
 import { dmErrors } from "./errors.ts";
+import { readToEnd } from "./relay/read-to-end.ts";
 import { emptyTrail, type GaleraTrail, TrailReader } from "./sync/core/galera-trail.ts";
 import { refusalIn } from "./target/target-errors.ts";
 
@@ -110,8 +109,4 @@ async function hasTrail(world: World, endpoint: MysqlEndpoint, trail: GaleraTrai
     if (refusalIn(error)?.errno !== cannotReadBinlog) throw error;
   }
   return false;
-}
-
-function readToEnd(world: World, endpoint: MysqlEndpoint, from: Pick<BinlogStreamOptions, "start" | "by" | "signal">) {
-  return openBinlogStream(world, endpoint, { ...from, serverId: 0, untilEnd: true, retryCountMax: 0 });
 }

@@ -12,7 +12,6 @@ import {
   logOwner,
   logStatus,
   type MysqlEndpoint,
-  openBinlogStream,
   openConnection,
   type Position,
   parseGtidSet,
@@ -22,6 +21,7 @@ import type { SourceConfig } from "../config/source-config.ts";
 import { dmErrors } from "../errors.ts";
 import { beyondBinlogState } from "../sync/core/binlog-state.ts";
 import type { Landmark } from "../target/checkpoint-store.ts";
+import { readToEnd } from "./read-to-end.ts";
 import type { Segment } from "./segment.ts";
 
 export interface SourceLog {
@@ -85,7 +85,7 @@ export async function createdSecondsOf(world: World, log: SourceLog, file: strin
 /** A file's first event. */
 export async function formatOf(world: World, log: SourceLog, file: string, signal: AbortSignal) {
   const start = { file, offset: firstOffset, gtidSet: null };
-  for await (const events of openBinlogStream(world, log.endpoint, { serverId: 0, start, untilEnd: true, retryCountMax: 0, signal })) {
+  for await (const events of readToEnd(world, log.endpoint, { start, signal })) {
     const format = events.find((event) => event.kind === "format");
     if (format !== undefined) return format;
   }

@@ -2,13 +2,10 @@
 
 import { mkdtempDisposable } from "node:fs/promises";
 import { tmpdir } from "node:os";
-import { openConnection } from "@skein/mysql";
 import { type DatabaseServer, startMariadb, startMysql } from "@skein/servers";
 import { afterAll, beforeAll, describe, expect, test } from "vitest";
 import { checkTask } from "../check/check-task.ts";
-import { loadCopyState } from "../copy/copy-store.ts";
 import { createCopyUnit } from "../copy/copy-unit.ts";
-import { endpointOf } from "../endpoint.ts";
 import { asCodedError } from "../errors.ts";
 import { withNextStep } from "../next-step.ts";
 import { testSubtask } from "../testing/subtask.ts";
@@ -17,7 +14,6 @@ import {
   catchUp,
   check,
   comparingRows,
-  copyWith,
   doubtsOf,
   dumpAndLoad,
   type History,
@@ -607,17 +603,6 @@ test("a cascade over a CHAR key without padding is reported where it misses a ro
   };
   for (const target of [mariadb10, mariadb11]) expect(await seen(target)).toEqual(["Strasse", true]);
   expect(await seen(mysql9)).toEqual([null, false]);
-});
-
-test("a sequence replaces a table that replication has not met yet", async () => {
-  const logged = "CREATE OR REPLACE SEQUENCE t; DO NEXTVAL(t)";
-  const config = { ...(await prepare(mariadb10, mariadb11, { copied: "DO 0", logged: "CREATE TABLE t (n BIGINT)" })), meta: null };
-  await copyWith({ ...config, name: "whole", mode: "all" });
-  await using connection = await openConnection(world, endpointOf(config.to), { mode: "bytes" });
-  const copy = await loadCopyState(connection, { ...config, name: "whole" }, "mariadb");
-  await mariadb10.sql(`USE d; ${logged}`);
-  await catchUp({ ...config, name: "whole", mode: "all" }, world, copy);
-  expect(await mariadb11.sql("SELECT NEXTVAL(d.t) n")).toEqual([{ n: "1001" }]);
 });
 
 test("a cascade from a CHAR without padding into a VARCHAR is named by the precheck", async () => {

@@ -3,10 +3,11 @@
  * A table without transactions keeps half a statement that was never logged.
  */
 import type { World } from "@skein/base";
-import { compareBinlogFiles, firstOffset, MysqlServerError, openBinlogStream, openConnection } from "@skein/mysql";
+import { compareBinlogFiles, firstOffset, MysqlServerError, openConnection } from "@skein/mysql";
 import { variable } from "../check/source-facts.ts";
 import { lacksTransactions } from "../copy/core/row-rules.ts";
 import { listTables } from "../copy/source.ts";
+import { readToEnd } from "../relay/read-to-end.ts";
 import { formatOf, type SourceLog } from "../relay/source-log.ts";
 import type { Landmark } from "../target/checkpoint-store.ts";
 
@@ -47,7 +48,7 @@ async function mayLoseChanges(world: World, log: SourceLog, isMigrated: TableTes
 async function endsWithShutdown(world: World, log: SourceLog, file: string, offset: number, signal: AbortSignal): Promise<boolean> {
   const start = { file, offset, gtidSet: null };
   try {
-    for await (const events of openBinlogStream(world, log.endpoint, { serverId: 0, start, untilEnd: true, retryCountMax: 0, signal }))
+    for await (const events of readToEnd(world, log.endpoint, { start, signal }))
       for (const event of events) {
         if (event.end.file !== file) return false;
         if (event.kind === "stop") return true;

@@ -10,10 +10,10 @@ import {
   formatPosition,
   gtidSetHas,
   type MysqlEndpoint,
-  openBinlogStream,
   type Position,
 } from "@skein/mysql";
 import { dmErrors, isServerFault } from "../errors.ts";
+import { readToEnd } from "../relay/read-to-end.ts";
 import { refusalIn } from "../target/target-errors.ts";
 import type { LogOrder } from "./core/log-order.ts";
 import type { RowWarnings } from "./row-warnings.ts";
@@ -61,7 +61,7 @@ async function hasUnapplied({ world, endpoint }: SeamOptions, last: Position, ne
   const start = { ...last, gtidSet: null };
   let bytes = 0;
   try {
-    for await (const events of openBinlogStream(world, endpoint, { serverId: 0, start, untilEnd: true, retryCountMax: 0, signal }))
+    for await (const events of readToEnd(world, endpoint, { start, signal }))
       for (const event of events) {
         bytes += event.sizeBytes;
         if (event.end.file === nextFile || bytes > gapBytesMax) return false;
