@@ -8,6 +8,7 @@ import { planTopology } from "@skein/cli";
 import { checkoutFolder } from "@skein/servers";
 import { expect, test } from "vitest";
 import { openCluster } from "../support/region-cluster.ts";
+import { until } from "../support/until.ts";
 
 const world = nodeWorld();
 const key = (text: string) => new TextEncoder().encode(text);
@@ -31,15 +32,6 @@ function shape({ peers, leader }: Region): string {
     )
     .sort()
     .join(" ");
-}
-
-async function until<T>(what: string, ask: () => Promise<T>, isIt: (value: T) => boolean): Promise<T> {
-  let last: T | undefined;
-  for (const endMs = world.clock.monotonicMs() + 60_000; world.clock.monotonicMs() < endMs; await world.clock.sleep(200)) {
-    last = await ask();
-    if (isIt(last)) return last;
-  }
-  throw new Error(`${what} never came about; last: ${JSON.stringify(last)}`);
 }
 
 test("pd-ctl manages operators, schedulers and hot regions through a follower", { timeout: 240_000 }, async () => {

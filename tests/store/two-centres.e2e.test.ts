@@ -9,6 +9,7 @@ import { planTopology, type RegionCluster } from "@skein/cli";
 import { checkoutFolder } from "@skein/servers";
 import { expect, test } from "vitest";
 import { openCluster } from "../support/region-cluster.ts";
+import { until } from "../support/until.ts";
 
 const world = nodeWorld();
 const labels = [
@@ -34,13 +35,17 @@ async function layout(cluster: RegionCluster): Promise<readonly string[]> {
   );
 }
 
-async function untilLayout(cluster: RegionCluster, wanted: string): Promise<void> {
-  let last: readonly string[] = [];
-  for (const endMs = world.clock.monotonicMs() + 40_000; world.clock.monotonicMs() < endMs; await world.clock.sleep(200)) {
-    last = await layout(cluster);
-    if (last.length > 0 && last.every((region) => region === wanted)) return;
-  }
-  throw new Error(`regions are not ${wanted} but\n${last.join("\n")}\n${await cluster.logs()}`);
+/** What the placement driver waits for, and what the processes have logged. */
+async function diagnosis(cluster: RegionCluster): Promise<string> {
+  const { regions } = (await cluster.ask("/pd/api/v1/regions")) as { regions: { id: number }[] };
+  const paths = [...regions.map(({ id }) => `config/rules/region/${id}/why`), "operators", "operators/records", "stores"];
+  const answers = await Promise.all(paths.map(async (path) => `${path}: ${JSON.stringify(await cluster.ask(`/pd/api/v1/${path}`))}`));
+  return [...answers, await cluster.logs()].join("\n");
+}
+
+async function untilLayout(cluster: RegionCluster, what: string, isWanted: (region: string) => boolean): Promise<void> {
+  const isReached = (regions: readonly string[]) => regions.length > 0 && regions.every(isWanted);
+  await until(what, () => layout(cluster), isReached, { limitMs: 40_000, explain: () => diagnosis(cluster) });
 }
 
 test("rule.json and both rule-bundle commands give the topology that the document describes", { timeout: 180_000 }, async () => {
@@ -74,14 +79,10 @@ test("rule.json and both rule-bundle commands give the topology that the documen
     err: "warning: rule pd/zone-west appears more than once in the file: the one with role learner and count 1 is kept as pd/zone-west-2",
     code: 0,
   });
-  await untilLayout(cluster, "east Voter, east Voter, west Learner, west Voter");
+  await untilLayout(cluster, "the layout of rule.json", (region) => region === "east Voter, east Voter, west Learner, west Voter");
   for (let index = 0; index < 50; index++) expect(await raw.get(key(index))).toEqual(key(index));
 
   expect((await pdCtl('pd-ctl config placement-rules rule-bundle save --in="default.json"')).err).toBe("");
-  for (const endMs = world.clock.monotonicMs() + 40_000; ; await world.clock.sleep(200)) {
-    const regions = await layout(cluster);
-    if (regions.every((region) => region.split(", ").length === 3 && !region.includes("Learner"))) break;
-    if (world.clock.monotonicMs() > endMs) throw new Error(`not back: ${regions.join("\n")}\n${await cluster.logs()}`);
-  }
+  await untilLayout(cluster, "three voters", (region) => region.split(", ").length === 3 && !region.includes("Learner"));
   for (let index = 0; index < 50; index++) expect(await raw.get(key(index))).toEqual(key(index));
 });
