@@ -1,4 +1,5 @@
 /** The real scheduling loop over model stores: whatever happens to stores, the cluster comes to rest in a good state and stays there. */
+import { createLogger } from "@skein/base";
 import { Simulation, seeds } from "@skein/sim";
 import { afterEach, describe, expect, test } from "vitest";
 import { leaderScore, regionScore } from "./core/store-facts.ts";
@@ -54,6 +55,22 @@ describe("stores join, die and leave", () => {
       const peers = model.regions.get(regionId)?.meta.peers ?? [];
       expect(peers.find(({ storeId }) => storeId === 3)?.id).toBeGreaterThan(regionId + 2);
     }
+  });
+
+  test("an operator that runs out of time is logged, and its learner votes only once it has caught up", async () => {
+    const lines: string[] = [];
+    const log = createLogger({ level: "info", format: "text", sink: { write: (line) => lines.push(line) }, nowMs: () => 0 });
+    const sim = new Simulation({ seed: 1, log });
+    model = await startModel(sim, { snapshotMs: 600_000 });
+    for (const id of [1, 2, 3]) model.addStore(id);
+    const regionId = model.addRegion("", "", [1, 2], 96);
+    await sim.pass(15 * 60_000);
+    const said = lines.filter((line) => line.includes("an operator"));
+    expect(said).toHaveLength(1);
+    expect(said[0]).toMatch(/\[WARN\].*did not finish.*add peer: store \[3\].*reason=timeout.*add learner peer \d+ on store 3/);
+    expect(said[0]).toContain(`[region=${regionId}]`);
+    expect(model.regions.get(regionId)?.meta.peers.map(({ role }) => role)).toEqual(["voter", "voter", "learner"]);
+    await rest(sim, model);
   });
 
   test.each(seeds({ fixed: 3, fresh: 1 }))("leaders and regions are balanced when stores join, and stay so, seed %i", async (seed) => {

@@ -4,7 +4,7 @@
  *
  *   start ──(most regions have a leader, or 5 minutes)──▶ patrol and schedulers run ──▶ until the lead is lost
  */
-import type { World } from "@skein/base";
+import type { Logger, World } from "@skein/base";
 import type { PeerId, RegionId, RegionView, StoreId, StoreView } from "../core/model.ts";
 import type { RegionAction } from "../core/region-action.ts";
 import type { PdComponent, SplitAsk } from "../server/component.ts";
@@ -16,10 +16,10 @@ import { addAndPush, scatterRegion, scatterRegions, splitAt, wireStatus } from "
 import { type CheckerName, checkRegion } from "./core/checkers/patrol.ts";
 import { createReplicaPolicy } from "./core/checkers/replica-policy.ts";
 import type { PlacementPolicy, ScheduleContext } from "./core/context.ts";
-import { createOperatorController } from "./core/controller.ts";
+import { createOperatorController, type RunningOperator } from "./core/controller.ts";
 import { createHotBuckets } from "./core/hot-buckets.ts";
 import { createHotCache } from "./core/hot-cache.ts";
-import { kindsText } from "./core/operator-text.ts";
+import { kindsText, stepText } from "./core/operator-text.ts";
 import type { Scheduler } from "./core/schedulers/definition.ts";
 import { type HotRegionConfig, hotRegionDefaults, hotRegionScheduler } from "./core/schedulers/hot-region.ts";
 import { createScatterer } from "./core/schedulers/scatter.ts";
@@ -220,7 +220,10 @@ function createState(
     if (internal.suspects.size < suspectsMax && !internal.suspects.has(regionId))
       internal.suspects.set(regionId, { notBeforeMs: nowMs + delayMs, untilMs: nowMs + suspectKeptMs });
   };
-  controller.onEnded((ended) => suspect(ended.operator.regionId));
+  controller.onEnded((ended) => {
+    logEnd(services.log, ended);
+    suspect(ended.operator.regionId);
+  });
   const stopRegions = services.regions.onChange((id, region) => {
     if (region === null) {
       hot.forget(id);
@@ -269,6 +272,19 @@ function createState(
     internal,
   };
   return state;
+}
+
+/** The history keeps a region's last operator for ten minutes only; the log keeps those that failed. */
+function logEnd(log: Logger, { operator, status, reason, currentStep }: RunningOperator): void {
+  const step = operator.steps[currentStep];
+  const fields = { region: operator.regionId, operator: `${operator.description} {${operator.brief}}` };
+  if (status === "success" || step === undefined) log.debug("an operator has finished", fields);
+  else
+    log[status === "timeout" ? "warn" : "info"]("an operator did not finish", {
+      ...fields,
+      reason: reason ?? status,
+      step: stepText(step),
+    });
 }
 
 async function refill(services: PdServices, internal: Internal): Promise<void> {

@@ -6,7 +6,7 @@
  * Held after every change: a region that had a quorum of live voters keeps one; a configuration never changes by two voters outside of a
  * joint state; no store has two peers of a region.
  */
-import { type Random, silentLogger, type World } from "@skein/base";
+import { type Random, type World } from "@skein/base";
 import type { Simulation } from "@skein/sim";
 import { LiveCluster } from "../../cluster/live-cluster.ts";
 import { isSameKey } from "../../core/keys.ts";
@@ -503,7 +503,7 @@ class Model implements ModelCluster {
     const config = () => this.#config;
     return {
       world: this.#world,
-      log: silentLogger,
+      log: this.#world.log,
       random: this.#world.random,
       clusterId: 1n,
       cluster: this.cluster,

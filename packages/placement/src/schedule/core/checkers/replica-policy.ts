@@ -74,12 +74,16 @@ export function createReplicaPolicy(contextOf: () => ScheduleContext): Placement
           if (found !== null) return found;
         }
       const votersNow = voters(region.meta);
-      const learner = learners(region.meta).find((peer) => {
+      const candidates = learners(region.meta).filter((peer) => {
         const store = view.store(peer.storeId);
         return store !== null && !isTiFlash(store) && !isDown(region, peer.id) && store.meta.state === "up";
       });
-      if (learner !== undefined && votersNow.length < replication.maxReplicas)
+      if (candidates.length > 0 && votersNow.length < replication.maxReplicas) {
+        // A voter that is still waiting for its snapshot raises the majority without helping to reach it.
+        const learner = candidates.find(({ id }) => !region.pendingPeers.includes(id));
+        if (learner === undefined) return null;
         return { ...change("promote-learner", region, (target) => void target.set(learner.storeId, "voter")), isReplica: false };
+      }
       if (schedule.enableMakeUpReplica && votersNow.length < replication.maxReplicas) {
         const store = bestTarget(context, region, null);
         if (store !== null) return change("make-up-replica", region, (target) => void target.set(store.meta.id, "voter"));
