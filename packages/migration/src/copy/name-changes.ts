@@ -8,7 +8,7 @@ import type { SubtaskConfig } from "../config/subtask-config.ts";
 import { endpointOf } from "../endpoint.ts";
 import { isServerFault } from "../errors.ts";
 import { retiredBy } from "../shard/core/change.ts";
-import { LogOrder } from "../sync/core/log-order.ts";
+import { orderSince } from "../sync/core/log-order.ts";
 import { type LoggingServer, outlineEvent, parseEvent } from "../sync/core/logged-statement.ts";
 import { foldedKeyOf } from "../sync/core/table-key.ts";
 import { concernedNames } from "../sync/core/written-statement.ts";
@@ -58,12 +58,10 @@ export class NameChanges {
   async #readLog(connection: Connection, signal: AbortSignal): Promise<void> {
     const end = await endOfLog(connection, signal);
     using _turn = await this.#turn.acquire(signal);
-    // The watermark may be from a server that has failed since.
-    const order = new LogOrder(this.#run.config.enableGtid && this.#readUpTo.gtidSet?.isEmpty === false ? "gtid" : "file");
+    const { order, start } = orderSince(this.#readUpTo, this.#run.config.enableGtid);
     if (order.reaches(this.#readUpTo, end)) return;
     const server = await readLoggingServer(connection, signal);
     const history = new LogHistory(this.#run.world, endpointOf(this.#run.config.from), async () => connection);
-    const start = order.by === "gtid" ? this.#readUpTo : { ...this.#readUpTo, gtidSet: null };
     for await (const event of history.sinceAnywhere(start, signal)) {
       if (comparePositions(event.end, end) > 0) break;
       if (event.kind === "query" && event.role === "statement") this.#note(event, server);

@@ -3,12 +3,13 @@
  * copy, since it has no rows of `n`. So `u` is copied again. A rename that is missed here stops replication with 36061.
  * The same goes for `CREATE TABLE u LIKE u_old`, whose pattern the target lacks, or has as it was later.
  */
-import { type Connection, comparePositions, type Position, type QueryEvent, type StatementOutline } from "@skein/mysql";
+import { type Connection, type Position, type QueryEvent, type StatementOutline } from "@skein/mysql";
 import { endpointOf } from "../endpoint.ts";
 import { isServerFault } from "../errors.ts";
 import { createEventFilter } from "../filter/core/event-filter.ts";
 import { createOnlineTables, type OnlineTables } from "../filter/core/online-ddl.ts";
 import type { TableFilter } from "../filter/core/table-filter.ts";
+import { orderSince } from "../sync/core/log-order.ts";
 import { type LoggingServer, outlineEvent } from "../sync/core/logged-statement.ts";
 import { renamesOf } from "../sync/core/rename-evidence.ts";
 import { keyOf } from "../sync/core/table-key.ts";
@@ -35,13 +36,13 @@ export async function parkReplacedTables(run: CopyRun, source: CopiedSource, sig
   const replaced = new Set<CopyTable>();
   const eventFilter = createEventFilter(config.filters, config);
   try {
-    for await (const { from, to, end, sql, isLike } of loggedReplacements(run, source, signal)) {
+    for await (const { from, to, isCopiedBefore, sql, isLike } of loggedReplacements(run, source, signal)) {
       if (!source.filter.tableAllowed(from.schema, from.name)) continue;
       // A filter that keeps the table from being renamed is to keep its rows. Replication stops at the statement.
       if (eventFilter.decide({ schema: to.schema, table: to.name, eventType: "rename table", sql }) !== "do") continue;
       if (isLike && eventFilter.hasRulesFor(to.schema, to.name)) continue;
       const table = find(run, to);
-      if (table?.state.kind === "finished" && wasCopied(table, end) && !wasCopied(find(run, from), end)) replaced.add(table);
+      if (table?.state.kind === "finished" && isCopiedBefore(table) && !isCopiedBefore(find(run, from))) replaced.add(table);
     }
   } catch (error) {
     signal.throwIfAborted();
@@ -60,22 +61,27 @@ async function* loggedReplacements(run: CopyRun, { connection, begin, movesBefor
   const shadows = onlineDdl ? new Shadows(createOnlineTables(shadowTableRules, trashTableRules)) : null;
   const server = await readLoggingServer(connection, signal);
   let isWorthReading = run.tables.some(({ row }) => row.state === "gone") || (await countMoves(connection, signal)) !== movesBefore;
-  for await (const event of history.since({ ...begin, gtidSet: null }, signal)) {
+  const { order, start } = orderSince(begin, run.config.enableGtid);
+  let gtid: string | null = null;
+  for await (const event of history.sinceAnywhere(start, signal)) {
+    if (event.kind === "gtid") gtid = event.gtid;
     if (event.kind !== "query" && event.kind !== "rows") continue;
     isWorthReading ||= await hasNewerTable(run, connection, event.timestamp, signal);
     if (!isWorthReading) return;
     if (event.kind !== "query") continue;
     const outline = outlineOf(event, server);
     if (outline === null) continue;
+    const place = { end: event.end, gtid };
+    const isCopiedBefore = (table: CopyTable | undefined) => table?.row.low != null && !order.isCovered(place, table.row.low);
     // Replication begins at the lowest watermark, so it knows nothing of a tool's earlier steps.
-    if (run.tables.some((table) => wasCopied(table, event.end))) shadows?.watch(outline, event);
+    if (run.tables.some(isCopiedBefore)) shadows?.watch(outline, event);
     // Replication turns a tool's swap into an ALTER.
     for (const rename of renamesOf(outline, event.schema))
-      if (shadows?.take(rename.from) !== true) yield { ...rename, end: event.end, sql: event.sql, isLike: false };
+      if (shadows?.take(rename.from) !== true) yield { ...rename, isCopiedBefore, sql: event.sql, isLike: false };
     const [to] = concernedNames(outline, event.schema);
     const like = outline.names.find(({ role }) => role === "like");
     if (to !== undefined && like !== undefined && !outline.ifExists)
-      yield { from: { schema: like.schema ?? event.schema, name: like.name }, to, end: event.end, sql: event.sql, isLike: true };
+      yield { from: { schema: like.schema ?? event.schema, name: like.name }, to, isCopiedBefore, sql: event.sql, isLike: true };
   }
 }
 
@@ -113,10 +119,6 @@ async function hasNewerTable(run: CopyRun, connection: Connection, sinceSeconds:
 function outlineOf(event: QueryEvent, server: LoggingServer): StatementOutline | null {
   if (event.role !== "statement" || !/\b(?:RENAME|CREATE)\b/i.test(event.sql)) return null;
   return outlineEvent(event, server);
-}
-
-function wasCopied(table: CopyTable | undefined, end: Position): boolean {
-  return table?.row.low != null && comparePositions(table.row.low, end) < 0;
 }
 
 function find({ tables }: CopyRun, { schema, name }: PlaceName): CopyTable | undefined {

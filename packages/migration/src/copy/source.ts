@@ -5,6 +5,7 @@ import type { World } from "@skein/base";
 import {
   type Connection,
   currentPosition,
+  logOwner,
   MysqlConnectionError,
   MysqlServerError,
   mariadbGtidsAtEnd,
@@ -124,10 +125,14 @@ export async function endOfLog(connection: Connection, signal?: AbortSignal): Pr
   }
 }
 
-/** How many statements the whole server has begun that can move rows to another name. */
+const owners = new WeakMap<Connection, string>();
+
+/** How many statements the whole server has begun that can move rows to another name. A replica may count as many, so the server is named. */
 export async function countMoves(connection: Connection, signal: AbortSignal): Promise<string> {
   const counters = "SHOW GLOBAL STATUS WHERE Variable_name IN ('Com_alter_table', 'Com_rename_table')";
-  return (await connection.query(counters, signal)).rows.join();
+  const owner = owners.get(connection) ?? (await logOwner(connection, signal));
+  owners.set(connection, owner);
+  return [owner, ...(await connection.query(counters, signal)).rows].join();
 }
 
 /** Whether it is the only position of a source without a binlog. A copy or a dump can do with that; replication cannot. */

@@ -123,6 +123,35 @@ describe.each(families)("%s: the source fails over to a replica with other file 
     }
   });
 
+  test("a table that is swapped during the copy, just before the failover, is copied again", async () => {
+    const pair = await startPair(startServer);
+    await using first = pair.first;
+    await using second = pair.second;
+    await using target = await startMariadb(world);
+    await first.sql("CREATE DATABASE d; CREATE TABLE d.u (id INT PRIMARY KEY); INSERT d.u VALUES (1)");
+    let primary = first;
+    const moving = { ...withMovingAddress(first, () => primary), clock: world.clock };
+    const swapAndFail = async () => {
+      await first.sql("USE d; CREATE TABLE n (id INT PRIMARY KEY); INSERT n VALUES (2); RENAME TABLE u TO u_old, n TO u");
+      await promote(pair);
+      primary = second;
+      await first.kill("SIGKILL");
+      await second.sql("INSERT d.u VALUES (3)");
+    };
+    let failed: Promise<void> | undefined;
+    const pace = async () => {
+      const status = copy.status();
+      if (status.kind === "Load" && status.load.tables.every(({ state }) => state === "finished")) await (failed ??= swapAndFail());
+    };
+    const config = testSubtask(first, target, { mode: "all", enableGtid: true });
+    await using copy = createCopyUnit(moving, config, { worker: "w1", pace });
+    await copy.run(never);
+    await using connection = await openConnection(world, endpointOf(config.to), { mode: "text" });
+    const moved = { ...config, from: testSubtask(second, target).from };
+    await catchUp(moved, world, await loadCopyState(connection, config, first.family, never));
+    expect(await expectEqual(second, target, "d")).toBe(3);
+  });
+
   test("what the source received without logging it while the task was stopped is a warning, and what it received earlier is none", async () => {
     const pair = await startPair(startServer, { settings: { "log-slave-updates": "0" } });
     await using first = pair.first;

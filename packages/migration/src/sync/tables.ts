@@ -152,7 +152,7 @@ export class Tables {
     const { copy, order } = this.#options;
     if (copy === null) return false;
     // The table was created and removed during the copy. Its rows are either gone or in a copied table.
-    return order.isCovered({ start: end, end, gtid }, copy.table(schema, table)?.low ?? copy.end);
+    return order.isCovered({ end, gtid }, copy.table(schema, table)?.low ?? copy.end);
   }
 
   /** Whether the copy brought a table of this name to the target before the change ending there. */
@@ -200,13 +200,13 @@ export class Tables {
   /** Whether the change ending there came before the copy's end. */
   isDuringCopy(end: Position): boolean {
     const { copy, order } = this.#options;
-    return copy !== null && order.isCovered({ start: end, end, gtid: null }, copy.end);
+    return copy !== null && order.isCovered({ end, gtid: null }, copy.end);
   }
 
   /** Whether the copy may have read some of the table's rows after the change ending there. */
   mayBeCopied(schema: string, table: string, end: Position): boolean {
     const { copy, order } = this.#options;
-    return copy !== null && order.isCovered({ start: end, end, gtid: null }, copy.table(schema, table)?.high ?? copy.end);
+    return copy !== null && order.isCovered({ end, gtid: null }, copy.table(schema, table)?.high ?? copy.end);
   }
 
   /** A structure in the tracker as it is before the statement at hand. `renamed` is what that statement calls the table. */

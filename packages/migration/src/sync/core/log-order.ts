@@ -59,7 +59,7 @@ export class LogOrder {
   }
 
   /** The event's transaction is complete at `position`, which is an end of a transaction. */
-  isCovered({ end, gtid }: EventPlace, position: Position): boolean {
+  isCovered({ end, gtid }: Omit<EventPlace, "start">, position: Position): boolean {
     if (this.by === "file") return comparePositions(end, position) <= 0;
     return (gtid === null ? contains(position, end) : has(position, gtid)) && !this.#isBeforeSetback(position);
   }
@@ -137,6 +137,12 @@ export class LogOrder {
   #isBeforeSetback(position: Position): boolean {
     return this.setback !== null && comparePositions(position, this.setback) <= 0 && contains(this.setback, position);
   }
+}
+
+/** For reading the binlog from a watermark, which may be from a server that has failed since. `start` has GTIDs only if they decide. */
+export function orderSince(watermark: Position, enableGtid: boolean): { readonly order: LogOrder; readonly start: Position } {
+  if (enableGtid && watermark.gtidSet?.isEmpty === false) return { order: new LogOrder("gtid"), start: watermark };
+  return { order: new LogOrder("file"), start: { ...watermark, gtidSet: null } };
 }
 
 /** A position without GTIDs is one before the first transaction. */

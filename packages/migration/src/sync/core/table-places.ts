@@ -82,5 +82,5 @@ export class TablePlaces {
 export function isAhead(place: TablePlace, position: Position, order: LogOrder): boolean {
   if (place.rowsEvent === 0) return false;
   if (order.by === "file" || place.gtid === null) return comparePositions(place.position, position) > 0;
-  return !order.isCovered({ start: place.position, end: place.position, gtid: place.gtid }, position);
+  return !order.isCovered({ end: place.position, gtid: place.gtid }, position);
 }
