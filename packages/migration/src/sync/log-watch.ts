@@ -3,6 +3,7 @@
  * would pass for applied ones. Also notices a failover, after which the stream goes on whatever rows the new server has.
  */
 
+import { isDeepStrictEqual } from "node:util";
 import type { World } from "@skein/base";
 import {
   type BinlogEvent,
@@ -32,6 +33,7 @@ import { isLaterFile } from "./core/binlog-names.ts";
 import type { LogOrder } from "./core/log-order.ts";
 import { type FileFate, NodeWatch } from "./node-watch.ts";
 import type { RowWarnings } from "./row-warnings.ts";
+import { readServerDefaults, type ServerDefaults } from "./server-defaults.ts";
 import { fileOfLossyCrash } from "./source-crash.ts";
 import type { SourceLink } from "./source-link.ts";
 
@@ -47,7 +49,9 @@ export interface LogWatchOptions {
   readonly isMigrated: (schema: string, table: string) => boolean;
   /** The server that the run began on. */
   readonly owner: string;
-  /** Called before the events of a new connection, if that is to another server. */
+  /** Its version and settings at that time, by which the run reads statements. */
+  readonly defaults: ServerDefaults;
+  /** Called before the events of a new connection, if that is to another server, or the server was upgraded or configured anew. */
   readonly onMoved: () => void;
   readonly warnings: Pick<RowWarnings, "raise" | "withdraw">;
 }
@@ -110,11 +114,19 @@ export class LogWatch {
         this.#isUnchecked = false;
         await this.check([], signal);
         const now = this.#landmark;
-        if (now !== null && (now.owner !== this.#options.owner || this.#nodes.hasMoved)) this.#options.onMoved();
+        const hasMoved = now !== null && (now.owner !== this.#options.owner || this.#nodes.hasMoved);
+        if (hasMoved || (await this.#hasOtherDefaults(signal))) this.#options.onMoved();
       }
       if (this.#nodes.read(events) && this.#landmark !== null) this.#note(this.#landmark);
       yield events;
     }
+  }
+
+  async #hasOtherDefaults(signal: AbortSignal): Promise<boolean> {
+    const { world, endpoint, defaults } = this.#options;
+    // The run's own connection may not know yet that it is broken.
+    await using source = await openConnection(world, endpoint, { mode: "text", signal });
+    return !isDeepStrictEqual(await readServerDefaults(source, signal), defaults);
   }
 
   /** Keeps the landmark near the end of the binlog. */

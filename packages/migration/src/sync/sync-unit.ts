@@ -324,7 +324,7 @@ class Syncer implements SyncUnit {
     let hasMoved = false;
     // Much of a run's state is in files and offsets of its server.
     const move = () => {
-      log.warn("replication starts again, since the source's address leads to another server");
+      log.warn("replication starts again, since the source is another server now, or has another version or defaults");
       hasMoved = true;
       this.#reader?.stop();
     };
@@ -338,6 +338,7 @@ class Syncer implements SyncUnit {
       applied: () => this.#applier?.applied ?? start,
       isMigrated: (schema, table) => filter.tableAllowed(schema, table),
       owner: server,
+      defaults,
       onMoved: move,
       warnings,
     });
