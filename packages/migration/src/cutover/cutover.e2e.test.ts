@@ -106,6 +106,16 @@ test("a definition that changes after the full comparison is listed", async () =
   await target.sql("DROP INDEX late ON store.item");
 });
 
+test("a rehearsal names the prepared XA transactions that would fail the cutover", async () => {
+  const { source, dmctl } = migration;
+  await source.sql("XA START 'x'; INSERT shop.log VALUES (9, 'xa'); XA END 'x'; XA PREPARE 'x'");
+  try {
+    expect(await dmctl("cutover t --dry-run")).toMatch(/Warning: source \S+ has 1 prepared XA transactions/);
+  } finally {
+    await source.sql("XA ROLLBACK 'x'");
+  }
+});
+
 // Only the applying thread is started, so nothing connects to the primary that is named.
 test("a source that is a replica is cut over only by an operator who stops the writes", async () => {
   const { source, dmctl } = migration;

@@ -77,6 +77,8 @@ async function check(run: RunContext, signal: AbortSignal): Promise<{ readonly p
     if (role === "receiving" && !request.waitReadOnly)
       throw dmErrors.cutoverState([request.task, `reads from ${sourceId}, which is a replica: ${advice}, then add --wait-read-only`]);
     if (role !== "primary") say(`Warning: source ${sourceId} is or was a replica. What it has not received is lost, so first ${advice}.`);
+    const prepared = (await countPrepared(servers.at(at), signal)) ?? 0;
+    if (prepared > 0) say(`Warning: source ${sourceId} has ${prepared} prepared XA transactions. The cutover fails unless they end first.`);
     if (!request.waitReadOnly && !(await isReadOnly(servers.at(at), signal)))
       await setReadOnly(servers.at(at), sourceId, "unchanged", signal);
   }
