@@ -5,6 +5,7 @@ import { join } from "node:path";
 import { startMariadb } from "@skein/servers";
 import { expect, test } from "vitest";
 import { testSubtask } from "../testing/subtask.ts";
+import { catchUp, doubtsOf } from "./testing/history.ts";
 import { expectEqual, start, synced, world } from "./testing/running-unit.ts";
 
 test("statements are read by the version and the defaults that the source has after its upgrade", async () => {
@@ -27,4 +28,18 @@ test("statements are read by the version and the defaults that the source has af
   } finally {
     await running.kill();
   }
+});
+
+test("a table that was made before the upgrade, and is replicated after it, keeps the old default collation", async () => {
+  await using folder = await mkdtempDisposable(join(tmpdir(), "skein-upgraded-"));
+  const kept = { dataFolder: join(folder.path, "data"), serverId: 7 };
+  await using old = await startMariadb(world, { ...kept, release: "mariadb" });
+  await using target = await startMariadb(world, { release: "mariadb-11" });
+  const config = testSubtask(old, target);
+  await catchUp(config);
+  await old.sql("CREATE DATABASE d; CREATE TABLE d.u (s VARCHAR(9) PRIMARY KEY) CHARSET utf8mb4; INSERT d.u VALUES ('s')");
+  await old.stop();
+  await using _source = await startMariadb(world, { ...kept, release: "mariadb-11", port: old.port });
+  expect(await doubtsOf(config)).toEqual([]);
+  expect(await target.sql("SHOW FULL COLUMNS FROM d.u")).toMatchObject([{ Collation: "utf8mb4_general_ci" }]);
 });
