@@ -5,11 +5,13 @@
 
 import type { World } from "@skein/base";
 import {
+  type BinlogFileFacts,
   type Connection,
   formatPosition,
   type GtidSet,
   gtidSetSubtract,
   gtidSetUnion,
+  listBinlogs,
   logOwner,
   type Position,
   parseGtidSet,
@@ -19,6 +21,7 @@ import { endpointOf } from "../endpoint.ts";
 import { dmErrors, isServerFault } from "../errors.ts";
 import { confirmTrail, galeraNode, plainMark, readGaleraMark, wasUpAt } from "../galera.ts";
 import { landmarkOf, readSourceLog } from "../relay/source-log.ts";
+import { isLaterFile } from "../sync/core/binlog-names.ts";
 import { beyondBinlogState } from "../sync/core/binlog-state.ts";
 import type { Landmark } from "../target/checkpoint-store.ts";
 import { replacedKey, storeWarning } from "../target/row-warning-store.ts";
@@ -64,8 +67,12 @@ export function createAdmission(run: CopyRun, begin: Position, landmark: Landmar
   return async (connection, signal) => {
     if (landmark === undefined) return;
     const { owner } = landmark;
-    const server = servers.get(connection) ?? (await identify(run, landmark, connection, signal));
-    servers.set(connection, server);
+    let server = servers.get(connection);
+    if (server === undefined) {
+      server = await identify(run, landmark, connection, signal);
+      if (server === owner && isAlone && run.config.mode !== "full") await refuseOlderLog(run, begin, connection, signal);
+      servers.set(connection, server);
+    }
     // Once another server may have given a watermark, the first one can be behind too.
     isAlone &&= server === owner;
     if (isAlone) return;
@@ -89,6 +96,30 @@ async function identify({ world, config }: CopyRun, landmark: Landmark, connecti
   return node.name;
 }
 
+/** A clone or a restored backup has the source's id, so only its binlog tells that it is behind. */
+async function refuseOlderLog(run: CopyRun, begin: Position, connection: Connection, signal: AbortSignal): Promise<void> {
+  const marks = [begin, ...lowsOf(run)];
+  const files = await listBinlogs(connection, signal);
+  const missing = marks.find((mark) => !hasLogged(files, mark));
+  if (missing === undefined) return;
+  // The watermark may be in another server's files, or in those before a reset that kept the GTIDs.
+  const { gtidSet } = begin;
+  if (run.config.enableGtid && gtidSet !== null && (await lackedGtids(connection, unionOf(gtidSet, marks), signal)) === "") return;
+  throw dmErrors.logReset([formatPosition(missing)]);
+}
+
+/** A file that was purged counts as logged. */
+function hasLogged(files: readonly BinlogFileFacts[], { file, offset }: Position): boolean {
+  const same = files.find((each) => each.file === file);
+  return same === undefined ? isLaterFile(file, files[0]?.file ?? "") : same.sizeBytes >= offset;
+}
+
+/** Of the tables that are being read. */
+const lowsOf = ({ tables }: CopyRun): Position[] => tables.flatMap(({ row }) => (row.state === "copying" ? (row.low ?? []) : []));
+
+const unionOf = (first: GtidSet, marks: readonly Position[]): GtidSet =>
+  marks.reduce((all, { gtidSet }) => (gtidSet === null ? all : gtidSetUnion(all, gtidSet)), first);
+
 async function refuseBehind(
   run: CopyRun,
   { begin, owner, server }: { readonly begin: Position; readonly owner: string; readonly server: string },
@@ -102,8 +133,7 @@ async function refuseBehind(
     if (server === owner) return;
     throw dmErrors.otherSource([formatPosition(begin), owner, server]);
   }
-  const lows = isReplicated ? run.tables.flatMap(({ row }) => (row.state === "copying" ? (row.low?.gtidSet ?? []) : [])) : [];
-  const needed = lows.reduce((all, set) => gtidSetUnion(all, set), begin.gtidSet);
+  const needed = unionOf(begin.gtidSet, isReplicated ? lowsOf(run) : []);
   for (let waits = 0; ; waits++) {
     const lacking = await lackedGtids(connection, needed, signal);
     if (lacking === "") return;

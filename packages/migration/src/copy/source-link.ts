@@ -42,7 +42,7 @@ export class SourceLink implements SourceReader, AsyncDisposable {
   }
 
   async recover(failure: SourceFailure, tries: number, signal: AbortSignal): Promise<"again" | "broken"> {
-    const refusals = [dmErrors.sourceBehind, dmErrors.otherSource, dmErrors.renumberedGtids];
+    const refusals = [dmErrors.sourceBehind, dmErrors.otherSource, dmErrors.renumberedGtids, dmErrors.logReset];
     if (refusals.some((refusal) => refusal.is(failure.cause))) throw failure.cause;
     if (isStructureChange(failure.cause)) return "broken";
     if (!failure.isLost || tries >= triesMax) throw dmErrors.dumpRun([failure.message], failure.cause);

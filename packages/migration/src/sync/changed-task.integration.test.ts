@@ -107,6 +107,20 @@ test("does not read a table on a MariaDB server that has other transactions unde
   await expect(copyWith(testSubtask(diverged, other, { mode: "full" }))).rejects.toMatchObject({ code: 32031 });
 });
 
+test.each([true, false])("with enable-gtid %s, reads no table on an older clone of the source", async (enableGtid) => {
+  await using first = await startMariadb(world, { serverId: 7 });
+  await using clone = await startMariadb(world, { serverId: 7 });
+  for (const source of [clone, first]) await prepare(source, other, { copied: "DO 0", logged: twoRows });
+  await first.sql("DELETE FROM d.t LIMIT 1; CREATE TABLE d.u (id INT PRIMARY KEY)");
+  await other.sql("DROP DATABASE dm_meta");
+  const copyFrom = (source: DatabaseServer) => copyWith(testSubtask(source, other, { mode: "all", enableGtid }));
+  await copyFrom(first);
+  await other.sql("UPDATE dm_meta.task_copy_table SET state = 'copying', high_file = NULL WHERE cp_table IN ('t', 'u')");
+  await expect(copyFrom(clone)).rejects.toMatchObject({ code: 36155 });
+  await copyFrom(first);
+  expect(await expectEqual(first, other, "d")).toBe(1);
+});
+
 test("becomes incremental only after it has passed the copy", async () => {
   const incremental = await prepare(mariadb, other, { copied: twoRows, logged: "DELETE FROM t LIMIT 1" });
   const config = { ...incremental, mode: "all" as const };
