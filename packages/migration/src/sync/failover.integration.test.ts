@@ -10,8 +10,10 @@ import { createCopyUnit } from "../copy/copy-unit.ts";
 import { createDumpUnit } from "../copy/dump-unit.ts";
 import { createLoadUnit } from "../copy/load-unit.ts";
 import { endpointOf } from "../endpoint.ts";
+import { openTarget } from "../target/target.ts";
 import { plainStart, testSubtask } from "../testing/subtask.ts";
 import { openUnit } from "../worker/open-unit.ts";
+import { targetConfig } from "./run-settings.ts";
 import type { CopyWatermarks } from "./tables.ts";
 import { catchUp, copyWith, doubtsOf, prepare } from "./testing/history.ts";
 import { contents, expectEqual, hasStarted, never, start, synced, world } from "./testing/running-unit.ts";
@@ -381,6 +383,39 @@ test("a task notices that the target's address has moved to a replica, and conti
   expect((await running.ended).error).toMatchObject({ code: 36180 });
   await catchUp({ ...config, to: testSubtask(source, second).to });
   expect(await expectEqual(source, second, "d")).toBe(2);
+});
+
+test.each([
+  ["the same epoch", 1],
+  ["a later epoch", 2],
+])("the target's address is seen to move back to a server that an earlier run wrote to under %s", async (_name, takeOvers) => {
+  await using first = await startMariadb(world);
+  await using second = await startMariadb(world, { password: first.password });
+  let primary = second;
+  const moving = withMovingAddress(first, () => primary);
+  const open = () => openTarget(moving, targetConfig(testSubtask(first, first), 1), { role: "sync", worker: "w1", signal: never });
+  await using earlier = await open();
+  for (let count = 0; count < takeOvers; count++) await earlier.takeOver();
+  for (let count = 0; count < 3; count++) await earlier.transaction(["DO 0"]);
+  primary = first;
+  await using target = await open();
+  await target.takeOver();
+  await target.transaction(["DO 0"]);
+  for (let count = 0; count < 2; count++) await target.confirmAddress(never);
+  primary = second;
+  await expect(target.confirmAddress(never)).rejects.toMatchObject({ code: 36180 });
+});
+
+test("a successor's commits on the same server are not taken for a move of the target's address", async () => {
+  await using server = await startMariadb(world);
+  const open = (worker: string) => openTarget(world, targetConfig(testSubtask(server, server), 1), { role: "sync", worker, signal: never });
+  await using target = await open("w1");
+  await using successor = await open("w2");
+  for (const each of [target, successor]) {
+    await each.takeOver();
+    await each.transaction(["DO 0"]);
+  }
+  for (let count = 0; count < 2; count++) await expect(target.confirmAddress(never)).resolves.toBeUndefined();
 });
 
 test("--start-time on another server is reported as a change of server, whatever its files are called", async () => {

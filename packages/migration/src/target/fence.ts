@@ -57,6 +57,7 @@ export class Fence {
     const claim = { ...this.#options, ...tables, epoch: this.#epoch, lockQuery: this.#lockQuery };
     this.#epoch = await takeOverSource(this.#world, this.#control, claim, signal);
     this.#marks = this.#newMarks();
+    this.#pendingCheck = null;
   }
 
   /** Call before a connection writes for the first time, so that the next owner can end it. */
@@ -93,13 +94,26 @@ export class Fence {
     else this.#checkEpoch(await holder.query(this.#epochQuery, signal));
   }
 
-  async checkMarks(connection: Connection, signal: AbortSignal, check = this.#marks.check()): Promise<void> {
+  async checkMarks(connection: Connection, signal: AbortSignal): Promise<void> {
+    await this.#readMarks(connection, this.#marks.check(), signal);
+  }
+
+  /** The same on a new connection, which may reach another server than those that write. `check` is from `earlierCheck`. */
+  async checkAddress(fresh: Connection, check: MarkCheck, signal: AbortSignal): Promise<void> {
+    if (!check.hasLaterEpoch(await this.#readMarks(fresh, check, signal))) return;
+    // A successor would have raised the epoch on the run's own server too.
+    const { rows } = await this.#control.run((control) => control.query(this.#epochQuery, signal), signal);
+    if (Number(rows[0]?.[0]) === this.#epoch) throw dmErrors.commitsLost([]);
+  }
+
+  async #readMarks(connection: Connection, check: MarkCheck, signal: AbortSignal): Promise<ResultSet["rows"]> {
     const { rows } = await connection.query(check.sql, signal).catch((error: unknown) => {
       if (isMissingTable(error)) return { rows: [] };
       throw error;
     });
     this.#options.onAnswer();
     if (check.isLost(rows)) throw dmErrors.commitsLost([]);
+    return rows;
   }
 
   /** The check of the commits up to the previous call; null at the first. */
@@ -110,7 +124,7 @@ export class Fence {
   }
 
   #newMarks(): CommitMarks {
-    return new CommitMarks(this.#options.metaTable("commit_mark"), this.#options.sourceId, this.#epoch);
+    return new CommitMarks(this.#options.metaTable("commit_mark"), this.#options.sourceId, this.#epoch, this.#world.clock.nowMs());
   }
 
   #checkEpoch({ rows }: ResultSet): void {

@@ -235,7 +235,7 @@ class FencedTarget implements Target {
     const check = this.#fence.earlierCheck();
     if (check === null) return;
     await using fresh = await openControl(this.#world, this.#config, signal);
-    await this.#fence.checkMarks(fresh, signal, check);
+    await this.#fence.checkAddress(fresh, check, signal);
   }
 
   query(sql: string, signal: AbortSignal = this.#options.signal): Promise<ResultSet> {

@@ -4,6 +4,9 @@
  *
  * Every transaction writes a growing number into a row, and reads the rows of the others. Transactions that run side by side have
  * different slots, so they never wait for each other.
+ *
+ * Two servers that have parted count their epochs separately, so one epoch may stand for two runs. A run's numbers therefore begin at its
+ * time in microseconds, and a number that it has not given out is another run's.
  */
 import { textLiteral } from "./meta-tables.ts";
 
@@ -14,9 +17,12 @@ export interface CommitMark extends Disposable {
   acknowledge(): void;
 }
 
+type MarkRows = readonly (readonly (string | null)[])[];
+
 export interface MarkCheck {
   readonly sql: string;
-  isLost(rows: readonly (readonly (string | null)[])[]): boolean;
+  isLost(rows: MarkRows): boolean;
+  hasLaterEpoch(rows: MarkRows): boolean;
 }
 
 export class CommitMarks {
@@ -25,10 +31,11 @@ export class CommitMarks {
   readonly #epoch: number;
   readonly #acknowledged = new Map<number, number>();
   readonly #busy = new Set<number>();
-  #count = 0;
+  #lastNumber: number;
 
   /** @param table quoted */
-  constructor(table: string, sourceId: string, epoch: number) {
+  constructor(table: string, sourceId: string, epoch: number, nowMs: number) {
+    this.#lastNumber = Math.floor(nowMs) * 1000;
     this.#table = table;
     this.#id = textLiteral(sourceId);
     this.#epoch = epoch;
@@ -39,7 +46,7 @@ export class CommitMarks {
     let slot = 0;
     while (this.#busy.has(slot)) slot++;
     this.#busy.add(slot);
-    const number = ++this.#count;
+    const number = ++this.#lastNumber;
     const values = `epoch = ${this.#epoch}, number = ${number}`;
     return {
       statement: `INSERT INTO ${this.#table} (id, slot, epoch, number) VALUES (${this.#id}, ${slot}, ${this.#epoch}, ${number}) ON DUPLICATE KEY UPDATE ${values}`,
@@ -57,10 +64,12 @@ export class CommitMarks {
         const stored = new Map(rows.map(([slot, epoch, number]) => [Number(slot), { epoch: Number(epoch), number: Number(number) }]));
         return expected.some(([slot, number]) => {
           const found = stored.get(slot);
+          if (found === undefined || found.epoch < this.#epoch) return true;
           // A later epoch is a successor's, which the fence reports.
-          return found === undefined || found.epoch < this.#epoch || (found.epoch === this.#epoch && found.number < number);
+          return found.epoch === this.#epoch && (found.number < number || found.number > this.#lastNumber);
         });
       },
+      hasLaterEpoch: (rows) => rows.some(([, epoch]) => Number(epoch) > this.#epoch),
     };
   }
 }
