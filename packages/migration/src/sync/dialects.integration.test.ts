@@ -285,10 +285,10 @@ test.each([
 test("nor such a member of a binary table", () =>
   check(mysql8, mariadb10, { copied: "DO 0", logged: "CREATE TABLE t (v ENUM('a ', 'b')) CHARSET binary", stopsWith: 44020 }));
 
-test("a charset or a type that the target lacks fails the precheck by name", async () => {
+test("a charset, a collation or a type that the target lacks fails the precheck by name", async () => {
   const logged = "CREATE TABLE g (id INT PRIMARY KEY, s CHAR(2) CHARSET gb18030); CREATE TABLE v (id INT PRIMARY KEY, e VECTOR(2))";
-  const failures = async (target: DatabaseServer) => {
-    const config = await prepare(mysql9, target, { copied: "DO 0", logged });
+  const failures = async (target: DatabaseServer, source = mysql9, tables = logged) => {
+    const config = await prepare(source, target, { copied: "DO 0", logged: tables });
     const { report } = await checkTask(world, [{ ...config, mode: "all", name: "fresh" }]);
     return report.results
       .flatMap(({ errors = [] }) => errors)
@@ -296,6 +296,8 @@ test("a charset or a type that the target lacks fails the precheck by name", asy
   };
   expect(await failures(mariadb11)).toEqual([expect.stringContaining("ALTER TABLE `d`.`g` CONVERT TO")]);
   expect(await failures(mysql8)).toEqual([expect.stringMatching(/44020.*table `d`.`v`: .* the type vector/)]);
+  const collated = await failures(mariadb10, mariadb11, "CREATE TABLE c (id INT PRIMARY KEY, s TEXT COLLATE utf8mb4_general1400_as_ci)");
+  expect(collated).toEqual([expect.stringMatching(/44020.*table `d`.`c`: .* the collation utf8mb4_general1400_as_ci/)]);
 });
 
 test.each([

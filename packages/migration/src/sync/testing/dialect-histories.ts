@@ -170,6 +170,10 @@ export const fromMariadb: Record<string, History> = {
 };
 
 export const fromMysql: Record<string, History> = {
+  "a key with MySQL's collation for names keeps its accents apart": {
+    copied: "CREATE TABLE t (s VARCHAR(9) COLLATE utf8mb3_tolower_ci PRIMARY KEY); INSERT t VALUES ('e'), ('é')",
+    logged: "CREATE TABLE u (s VARCHAR(9) COLLATE utf8mb3_tolower_ci PRIMARY KEY); INSERT u SELECT * FROM t; DELETE FROM t WHERE s = 'E'",
+  },
   "a partial row image omits a JSON document that has no default": {
     copied: "CREATE TABLE t (id INT PRIMARY KEY, j JSON NOT NULL, b BINARY(2) NOT NULL)",
     logged: "SET sql_mode = '', binlog_row_image = MINIMAL; INSERT t (id) VALUES (1)",

@@ -178,6 +178,7 @@ export function mapCollation(collation: string, dialect: DdlDialect, known?: Rea
       const mapped = `utf8mb4_uca1400_${word === undefined ? "" : `${word}_`}nopad_${strength}`;
       return { name: mapped, note: `collation ${name} becomes ${mapped}` };
     }
+    if (name === "utf8mb3_tolower_ci") return { name: "utf8mb3_uca1400_as_ci", note: `collation ${name} becomes utf8mb3_uca1400_as_ci` };
     if (name.startsWith("gb18030")) return { name: "utf8mb4_general_ci", note: `collation ${name} becomes utf8mb4_general_ci` };
     return { name: collation };
   }

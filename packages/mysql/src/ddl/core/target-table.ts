@@ -30,6 +30,8 @@ export interface TargetOptions extends PrintOptions {
 
 /** VECTOR was added in MariaDB 11.7 and MySQL 9.0. */
 const vectorSince: Record<DdlDialect, number> = { mariadb: 110_700, mysql: 90_000, tidb: 0 };
+/** The first MariaDB with the `general1400` collations. */
+const general1400Since = 110_500;
 
 /**
  * Charsets and collations are spelled out for every column, so that the target's defaults make no difference. Throws 44020 for
@@ -49,6 +51,7 @@ function translate(table: TableDefinition, options: TargetOptions): TargetTable 
     throw ddlErrors.noEqual([options.dialect, `the type vector (column ${vector.name})`]);
   }
   if (options.dialect === "mariadb") refuseGeneratedKey(table);
+  if (options.dialect === "mariadb" && options.version !== undefined && options.version < general1400Since) refuseGeneral1400(table);
   const notes = new Set<string>();
   const statement = definitionToStatement(table);
   const tableOptions = [...(statement.options ?? []), ...(options.nextNumber === undefined ? [] : [options.nextNumber])];
@@ -60,6 +63,11 @@ function translate(table: TableDefinition, options: TargetOptions): TargetTable 
   };
   const sql = printStatement(forTarget(withExists, table, dialect, note), { dialect, collations, note });
   return { sql, notes: [...notes] };
+}
+
+function refuseGeneral1400({ collation, columns }: TableDefinition): void {
+  const lacked = [collation, ...columns.map(({ type }) => type.collation)].find((name) => name?.includes("_general1400_"));
+  if (lacked !== undefined) throw ddlErrors.noEqual(["mariadb", `the collation ${lacked}`]);
 }
 
 /** MySQL takes a stored generated column into a primary key, MariaDB does not. */
