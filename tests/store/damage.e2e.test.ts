@@ -8,6 +8,7 @@ import { nodeWorld, seededRandom } from "@skein/base";
 import { httpCall, planTopology, type RegionCluster, type RegionProcess } from "@skein/cli";
 import { afterAll, beforeAll, expect, test } from "vitest";
 import { type OpenCluster, openCluster } from "../support/region-cluster.ts";
+import { until } from "../support/until.ts";
 
 const world = nodeWorld();
 const random = seededRandom(72);
@@ -43,9 +44,14 @@ afterAll(async () => {
 });
 
 /** Waits until the process exits. */
-async function untilEnded(store: RegionProcess, ms = 30_000): Promise<void> {
-  for (const endMs = world.clock.monotonicMs() + ms; store.state !== "dead"; await world.clock.sleep(50))
-    if (world.clock.monotonicMs() > endMs) throw new Error(`${store.name} still runs\n${await cluster.logs()}`);
+async function untilEnded(store: RegionProcess, limitMs = 30_000): Promise<void> {
+  const options = { limitMs, explain: () => cluster.logs() };
+  await until(
+    `the end of ${store.name}`,
+    async () => store.state,
+    (state) => state === "dead",
+    options,
+  );
 }
 
 const saidBy = async (store: RegionProcess) =>
@@ -75,16 +81,19 @@ async function peerIdsOn(store: RegionProcess): Promise<Set<number>> {
 async function untilHealed(made?: { readonly store: RegionProcess; readonly before: ReadonlySet<number> }): Promise<void> {
   const isWhole = ({ peers, leader, pending_peers, down_peers }: RegionAnswer) =>
     peers?.length === 3 && (leader?.store_id ?? 0) > 0 && (pending_peers ?? []).length === 0 && (down_peers ?? []).length === 0;
-  for (const endMs = world.clock.monotonicMs() + healedMs; ; await world.clock.sleep(200)) {
+  const look = async () => {
     for (const store of cluster.stores)
       if (store.state === "dead") throw new Error(`${store.name} has ended\n${(await saidBy(store)).slice(-2_000)}`);
     const regions = await regionsNow();
     const areReady = (await Promise.all(cluster.stores.map(isReady))).every(Boolean);
     const isQuiet = ((await cluster.ask("/pd/api/v1/operators")) as unknown[] | null)?.length === 0;
     const isMade = made === undefined || [...(await peerIdsOn(made.store))].some((id) => !made.before.has(id));
-    if (areReady && isQuiet && isMade && regions.length >= 4 && regions.every(isWhole)) return;
-    if (world.clock.monotonicMs() > endMs) throw new Error(`regions are not whole: ${JSON.stringify(regions)}\n${await cluster.logs(40)}`);
-  }
+    return { isSettled: areReady && isQuiet && isMade, regions };
+  };
+  await until("whole regions", look, ({ isSettled, regions }) => isSettled && regions.length >= 4 && regions.every(isWhole), {
+    limitMs: healedMs,
+    explain: () => cluster.logs(40),
+  });
 }
 
 async function expectRows(): Promise<void> {

@@ -5,6 +5,7 @@ import { planTopology } from "@skein/cli";
 import { checkoutFolder } from "@skein/servers";
 import { expect, test } from "vitest";
 import { openCluster } from "../support/region-cluster.ts";
+import { until } from "../support/until.ts";
 
 const world = nodeWorld();
 const key = (text: string) => new TextEncoder().encode(text);
@@ -53,13 +54,11 @@ test("pd-ctl hot read lists only the heavily read region", { timeout: 120_000 },
   };
   const reading = read();
   try {
-    let found: readonly (Peer & { readonly storeBytes: number })[] = [];
-    for (const endMs = world.clock.monotonicMs() + 60_000; world.clock.monotonicMs() < endMs; await world.clock.sleep(500)) {
-      found = Object.values((await ask()).as_leader).flatMap(({ store_bytes, statistics }) =>
+    const hotPeers = async () =>
+      Object.values((await ask()).as_leader).flatMap(({ store_bytes, statistics }) =>
         statistics.map((peer) => ({ ...peer, storeBytes: store_bytes })),
       );
-      if (found.length > 0) break;
-    }
+    const found = await until("a hot region", hotPeers, (peers) => peers.length > 0);
     expect(found.map(({ region_id }) => region_id)).toEqual([hot?.meta.id]);
     const [peer] = found;
     expect(peer?.flow_bytes).toBeGreaterThan(8192);

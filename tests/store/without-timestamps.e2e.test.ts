@@ -7,6 +7,7 @@ import { planTopology, type RegionCluster, type RegionProcess, startRegionCluste
 import { createPdClient } from "@skein/placement/client";
 import { isLong } from "@skein/sim";
 import { expect, test } from "vitest";
+import { until } from "../support/until.ts";
 import { descendants } from "./process-clock.ts";
 
 const world = nodeWorld();
@@ -42,20 +43,16 @@ class Gaps {
 }
 
 async function leaderOf(cluster: RegionCluster): Promise<RegionProcess> {
-  for (const endMs = world.clock.monotonicMs() + 60_000; world.clock.monotonicMs() < endMs; await world.clock.sleep(100)) {
-    const leader = (await cluster.ask("/pd/api/v1/leader").catch(() => null)) as { readonly name?: string } | null;
-    if (leader?.name !== undefined) return cluster.find(leader.name);
-  }
-  throw new Error(`nobody leads\n${await cluster.logs()}`);
+  const look = async () => ((await cluster.ask("/pd/api/v1/leader").catch(() => null)) as { readonly name?: string } | null)?.name ?? "";
+  return cluster.find(await until("a leader", look, (name) => name !== "", { explain: () => cluster.logs() }));
 }
 
 /** Waits until all members are healthy, so that the next fault hits a stable cluster. */
 async function untilPeace(cluster: RegionCluster): Promise<void> {
-  for (const endMs = world.clock.monotonicMs() + 60_000; world.clock.monotonicMs() < endMs; await world.clock.sleep(200)) {
-    const health = (await cluster.ask("/pd/api/v1/health").catch(() => null)) as { readonly health: boolean }[] | null;
-    if (health?.length === 3 && health.every((each) => each.health)) return;
-  }
-  throw new Error(`the members are not all healthy\n${await cluster.logs()}`);
+  const look = async () => (await cluster.ask("/pd/api/v1/health").catch(() => null)) as { readonly health: boolean }[] | null;
+  await until("the health of all members", look, (members) => members?.length === 3 && members.every(({ health }) => health), {
+    explain: () => cluster.logs(),
+  });
 }
 
 const harms: Readonly<Record<string, (cluster: RegionCluster, leader: RegionProcess) => Promise<void>>> = {
