@@ -26,6 +26,8 @@ export interface CopyLimits {
   readonly chunkBytes: number;
   /** Size of a statement sent to the target. A single large row may exceed it. */
   readonly statementBytes: number;
+  /** How long a lock in the source may keep a snapshot idle. */
+  readonly heldUpSeconds: number;
 }
 
 export interface CopyRun {

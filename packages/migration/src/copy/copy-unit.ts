@@ -43,7 +43,7 @@ import { readRowCondition } from "./row-condition.ts";
 import { replacesDuplicates } from "./row-writer.ts";
 import { sampleWarnings } from "./sampled-rows.ts";
 import { openSnapshots, planSnapshots, type SnapshotPlan } from "./snapshot-tables.ts";
-import { countMoves, isUnlogged, lowWatermark, type SourceTable } from "./source.ts";
+import { countMoves, isUnlogged, lockWaitSeconds, lowWatermark, type SourceTable } from "./source.ts";
 import { type Admission, SourceLink, type SourceReader, sourceWork } from "./source-link.ts";
 import { linkForeignKeys } from "./structures.ts";
 import { showCopied, tableDifferences } from "./table-differences.ts";
@@ -63,6 +63,8 @@ export interface CopyUnitOptions {
   readonly chunkBytes?: number;
   /** Size of a statement sent to the target. A single large row may exceed it. */
   readonly statementBytes?: number;
+  /** How long a lock in the source may keep a snapshot idle. */
+  readonly heldUpSeconds?: number;
   /** `auto`: prepared statements, with TiDB LOAD DATA, where it is as exact as `insert`, which is text. */
   readonly writer?: "auto" | "load" | "insert";
 }
@@ -224,6 +226,7 @@ class CopyUnit implements Unit {
       limits: {
         chunkBytes: this.#options.chunkBytes ?? defaultChunkBytes,
         statementBytes: this.#options.statementBytes ?? defaultStatementBytes,
+        heldUpSeconds: this.#options.heldUpSeconds ?? lockWaitSeconds,
       },
       target,
       store: createCopyStore(target, config, flavor),
@@ -303,13 +306,19 @@ class CopyUnit implements Unit {
     threads: number,
     signal: AbortSignal,
   ): Promise<void> {
-    const admit = createAdmission(run, this.#begin as Position, this.#landmark);
+    const check = createAdmission(run, this.#begin as Position, this.#landmark);
+    const own = new Set<Connection>();
+    const admit: Admission = (connection, inner) => {
+      for (const each of own) if (!each.isOpen) own.delete(each);
+      own.add(connection);
+      return check(connection, inner);
+    };
     await using group = new TaskGroup(signal);
     this.#isOpening = snapshots.length > 0;
     group.spawn(async (inner) => {
       const isStopping = () => this.#stopping;
       const moved = (waiting: AbortSignal) => this.#sleepUntilWoken(waiting);
-      await openSnapshots(run, snapshots, { consistency, threads, admit, isStopping, wake: () => this.#wakeAll(), moved }, inner);
+      await openSnapshots(run, snapshots, { consistency, threads, admit, own, isStopping, wake: () => this.#wakeAll(), moved }, inner);
       this.#isOpening = false;
       this.#wakeAll();
     });

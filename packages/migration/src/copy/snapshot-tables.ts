@@ -6,6 +6,7 @@
  * If no replication follows, the other tables join that snapshot, but keep their chunks when it is lost.
  */
 
+import { TaskGroup } from "@skein/base";
 import { type Connection } from "@skein/mysql";
 import { readGrants } from "../check/source-facts.ts";
 import { dmErrors } from "../errors.ts";
@@ -17,6 +18,7 @@ import { isLoggedInPart } from "./core/row-image.ts";
 import { lacksTransactions, needsOneMoment } from "./core/row-rules.ts";
 import { outOfMoment, sharedSnapshots, snapshotGroups, type TableFacts } from "./core/snapshot-groups.ts";
 import { isRead } from "./core/table-state.ts";
+import { releaseIfHeldUp } from "./held-snapshot.ts";
 import { countEndedMoves, NameChanges } from "./name-changes.ts";
 import { readDefinitions } from "./read-definitions.ts";
 import { sampleInSnapshot } from "./sampled-rows.ts";
@@ -107,6 +109,8 @@ export async function openSnapshots(
     readonly consistency: Consistency | null;
     readonly threads: number;
     readonly admit: Admission;
+    /** The connections that were admitted. */
+    readonly own: ReadonlySet<Connection>;
     readonly isStopping: () => boolean;
     /** Tables were released. */
     readonly wake: () => void;
@@ -115,7 +119,7 @@ export async function openSnapshots(
   },
   signal: AbortSignal,
 ): Promise<void> {
-  const { consistency, threads, admit, isStopping, wake, moved } = options;
+  const { consistency, threads, admit, own, isStopping, wake, moved } = options;
   for (const { tables, isLocked, optional } of plans) {
     if (isStopping()) return;
     for (const table of tables) {
@@ -152,11 +156,13 @@ export async function openSnapshots(
       table.snapshot = { shared, changes, source: after.get(table) as SourceDefinition, isOptional: optional.has(table), isLocked };
       move(table, { kind: "release" });
     }
+    await using watch = new TaskGroup(signal);
+    watch.spawn((inner) => releaseIfHeldUp(run, opened, own, inner));
     wake();
-    while (!isStopping() && !tables.every(({ state }) => state.kind === "parked" || isRead(state))) await moved(signal);
+    while (!isStopping() && !tables.every(({ state }) => state.kind === "parked" || isRead(state))) await moved(watch.signal);
     // A lock would keep the source's writers waiting.
     if (isLocked || run.config.mode !== "full" || run.config.syncer.compareRows === false) continue;
-    while (!isStopping() && !shared.isFree) await moved(signal);
+    while (!isStopping() && !shared.isFree) await moved(watch.signal);
     if (!isStopping() && shared.failure === null) await sourceWork(() => sampleInSnapshot(run, shared, control, signal), signal);
   }
 }
