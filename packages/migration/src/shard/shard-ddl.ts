@@ -37,7 +37,7 @@ import { onlineStatement } from "../sync/online-store.ts";
 import type { RebuiltDdl } from "../sync/rebuilt-ddl.ts";
 import { refuseOwnValues } from "../sync/refused-alters.ts";
 import type { SchemaCharsets } from "../sync/schema-charsets.ts";
-import { keepingCounter } from "../sync/table-counters.ts";
+import { keepingCounter, startShardCounter } from "../sync/table-counters.ts";
 import type { TimeZones } from "../sync/time-zones.ts";
 import { withToolSession } from "../sync/tool-statements.ts";
 import { isCreatedByTool } from "../sync/tool-steps.ts";
@@ -401,7 +401,9 @@ export class ShardDdl {
     if (table === undefined) return nothingDone;
     const isSkipped = turn.isSkipped || this.#isFiltered(statement);
     const request: Request = { kind: "create", sql: `CREATE TABLE ${tableName(part.table)}`, structure: structureOf(table) };
-    return await this.#ask(part, request, { ...turn, isSkipped }, { track: () => this.#keep({ kind: "tableCreated", table }) });
+    const outcome = await this.#ask(part, request, { ...turn, isSkipped }, { track: () => this.#keep({ kind: "tableCreated", table }) });
+    if (!isSkipped && !this.#hasHeld) await startShardCounter(this.#options, statement, signal);
+    return outcome;
   }
 
   async #rename(part: Extract<Part, { readonly kind: "rename" }>, turn: Turn): Promise<DdlOutcome> {

@@ -86,4 +86,30 @@ describe.each(["mariadb", "mysql"])("the counter in %s", (family) => {
     await target().sql("INSERT d.t (v) VALUES (1)");
     expect(await target().sql("SELECT id FROM d.t")).toEqual([{ id }]);
   });
+
+  test.each([
+    ["pessimistic", 2000, "2000"],
+    ["optimistic", 2000, "2000"],
+    ["pessimistic", 3, "51"],
+  ] as const)("follows a shard that joins in %s mode with AUTO_INCREMENT=%i, but never back", async (shardMode, asked, id) => {
+    const columns = "(id INT AUTO_INCREMENT PRIMARY KEY)";
+    const config = await prepare(mariadb, target(), {
+      copied: `CREATE TABLE t ${columns}`,
+      logged: `INSERT t VALUES (50); DELETE FROM t; CREATE TABLE t2 ${columns} AUTO_INCREMENT=${asked}`,
+    });
+    const routes = [
+      {
+        schemaPattern: "d",
+        tablePattern: "t*",
+        targetSchema: "d",
+        targetTable: "t",
+        extractTable: null,
+        extractSchema: null,
+        extractSource: null,
+      },
+    ];
+    await catchUp({ ...config, shardMode, routes });
+    await target().sql("INSERT d.t VALUES ()");
+    expect(await target().sql("SELECT id FROM d.t")).toEqual([{ id }]);
+  });
 });

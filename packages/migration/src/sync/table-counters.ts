@@ -35,6 +35,12 @@ export async function startCounter(options: DdlHandlerOptions, logged: LoggedDdl
   if (asked !== null) await raiseTo(options, asked, signal);
 }
 
+/** For a shard that has joined a merged table. `create` has the shard's qualified name. */
+export async function startShardCounter(options: DdlHandlerOptions, create: DdlStatement, signal: AbortSignal): Promise<void> {
+  const asked = startIn(create, "");
+  if (asked !== null) await raiseTo(options, asked, signal);
+}
+
 /** For MySQL's CREATE TABLE IF NOT EXISTS of a table that the target has. The source's counter tells whether it had that table too. */
 export async function startCounterIfNew(options: DdlHandlerOptions, logged: LoggedDdl, signal: AbortSignal): Promise<void> {
   const asked = askedStart(logged);
@@ -51,9 +57,13 @@ interface AskedStart extends PlaceName {
 
 function askedStart(logged: LoggedDdl): AskedStart | null {
   const [create] = /AUTO_INCREMENT[\s=]+\d/i.test(logged.event.sql) ? (logged.tryStatements() ?? []) : [];
+  return startIn(create, logged.event.schema);
+}
+
+function startIn(create: DdlStatement | undefined, defaultSchema: string): AskedStart | null {
   if (create?.kind !== "createTable") return null;
   const start = BigInt(create.options?.findLast(isCounter)?.value ?? 1);
-  return start > 1n ? { schema: create.table.schema ?? logged.event.schema, name: create.table.name, start } : null;
+  return start > 1n ? { schema: create.table.schema ?? defaultSchema, name: create.table.name, start } : null;
 }
 
 async function raiseTo({ router, target }: DdlHandlerOptions, { schema, name, start }: AskedStart, signal: AbortSignal): Promise<void> {
