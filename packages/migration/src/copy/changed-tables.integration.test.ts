@@ -61,6 +61,22 @@ async function copyWith(
   return { config, replicate: () => catchUp(config, world, state) };
 }
 
+test("a table is copied again if a column that is checked for late times is renamed before that check", async () => {
+  const logged = "CREATE TABLE k (at TIMESTAMP NULL); INSERT k VALUES ('2020-01-01')";
+  await prepare(mariadb11, mysql8, { copied: "DO 0", logged });
+  const usual = testSubtask(mariadb11, mysql8, { mode: "all", name: "renamed" });
+  const config = { ...usual, blockAllowList: { ...usual.blockAllowList, ignoreDbs: ["skein_mark"] } };
+  let renamed: Promise<unknown> | undefined;
+  const pace = async () => {
+    const status = copy.status();
+    if (status.kind === "Load" && status.load.finishedRows > 0)
+      await (renamed ??= mariadb11.sql("ALTER TABLE d.k RENAME COLUMN at TO seen"));
+  };
+  await using copy = createCopyUnit(world, config, { worker: "w1", pace });
+  await copy.run(never);
+  expect(await mysql8.sql("SELECT YEAR(seen) AS year FROM d.k")).toEqual([{ year: "2020" }]);
+});
+
 describe.each([
   ["MariaDB", () => [mariadb10, mariadb11] as const],
   ["MySQL", () => [mysql8, mysql9] as const],

@@ -5,6 +5,7 @@ import { type Connection, quoteTable } from "@skein/mysql";
 import { dmErrors } from "../errors.ts";
 import { hasLongTimestamps } from "../sync/server-defaults.ts";
 import { storeWarning } from "../target/row-warning-store.ts";
+import { isStructureChange } from "../target/target-errors.ts";
 import type { CopyRun, CopyTable } from "./copy-run.ts";
 import { lostDigits } from "./core/lost-digits.ts";
 import { queryWhere } from "./row-condition.ts";
@@ -15,21 +16,28 @@ import { leaveToUser } from "./table-place.ts";
 
 /**
  * Call before chunks are written, since they outlast a stop after which the column is widened, and again after the last one, for what the
- * source has changed meanwhile.
+ * source has changed meanwhile. Returns false if it could not look, since the table has another structure by now.
  */
-export async function refuseLostDigits(run: CopyRun, table: CopyTable, connection: Connection, signal: AbortSignal): Promise<void> {
+export async function refuseLostDigits(run: CopyRun, table: CopyTable, connection: Connection, signal: AbortSignal): Promise<boolean> {
   const { definition } = table.row;
-  if (definition === null) return;
+  if (definition === null) return true;
   const hasShorterTimestamps = hasLongTimestamps(connection) && !hasLongTimestamps(run.target);
   const place = table.place ?? (await prepareTargetTable(run.target, { definition, create: "" }, table.route, signal, run));
   const losses = lostDigits(definition, place.definition, hasShorterTimestamps);
-  if (losses.length === 0) return;
+  if (losses.length === 0) return true;
   const conditions = losses.map(({ condition }) => `(${condition}) IS TRUE`);
   const isLost = `(${conditions.join(" OR ")})${run.where === null ? "" : ` AND (${run.where.sql})`}`;
   const sql = `SELECT ${conditions.join(", ")} FROM ${sourceTable(table.schema, table.table)} WHERE ${isLost} LIMIT 1`;
-  const [row] = (await sourceWork(() => queryWhere(connection, sql, run.where, signal), signal)).rows;
+  const look = () =>
+    queryWhere(connection, sql, run.where, signal).catch((error: unknown) => {
+      if (isStructureChange(error)) return null;
+      throw error;
+    });
+  const found = await sourceWork(look, signal);
+  if (found === null) return false;
+  const [row] = found.rows;
   const loss = losses.find((_, at) => row?.[at] === "1");
-  if (loss === undefined) return;
+  if (loss === undefined) return true;
   const name = quoteTable(table.schema, table.table);
   const cause = `column ${loss.column} of ${table.route.schema}.${table.route.table} in the target is too narrow for digits, spaces or NULLs of ${name}`;
   const stop = (remedy: string) => dmErrors.loadRun([], new Error(`${cause}; widen it (DATETIME holds times after 2038), ${remedy}`));

@@ -175,8 +175,8 @@ export async function endTable(run: CopyRun, table: CopyTable, link: SourceLink,
     origin !== undefined &&
     origin.source.text === now?.text &&
     !(await retried(link, (connection) => origin.changes.hasChanged(origin.source, now, connection, signal), signal));
-  if (!isBroken && !isAltered && (needsSnapshot || (await isUnchanged()))) {
-    await refuseLostDigits(run, table, await link.get(), signal);
+  const isWhole = !isBroken && !isAltered && (needsSnapshot || (await isUnchanged()));
+  if (isWhole && (await refuseLostDigits(run, table, await link.get(), signal))) {
     const position = snapshot?.shared.isExact === true ? snapshot.shared.position : high;
     return await finishTable(run, table, position, now?.create ?? "", signal);
   }
