@@ -45,7 +45,7 @@ import { formatWithPattern } from "./date-patterns.ts";
 import type { Expression } from "./expression.ts";
 import { asCompleteMoment, asCount, asMoment, asText, asTime, converted } from "./readers.ts";
 import { generatedText, literalCount, literalText } from "./result-types.ts";
-import { argument, type FunctionTable, type Operand, optional, type SqlFunction, scalar, typeAt } from "./sql-function.ts";
+import { argument, type FunctionTable, type Operand, optional, type SqlFunction, scalar, specialized, typeAt } from "./sql-function.ts";
 import { dayOfYear, weekOf, yearAndWeek } from "./weeks.ts";
 
 /** 3001-01-18 23:59:59, where MySQL's conversions end. */
@@ -115,7 +115,9 @@ export const dateFunctions: FunctionTable = {
     (args) => timeType(temporalScale(argument(args, 0))),
     ([micros], context, type) => timeResult(micros, context, type),
   ),
-  year: datePart(({ year }) => year),
+  year: specialized([1, 1], bigintType, (types) =>
+    argument(types, 0).name === "year" ? scalar([asCount], bigintType, ([year]) => year) : datePart(({ year }) => year),
+  ),
   quarter: datePart(({ month }) => Math.ceil(month / 3)),
   month: datePart(({ month }) => month),
   dayofmonth: datePart(({ day }) => day),

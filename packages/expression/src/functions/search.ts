@@ -172,12 +172,23 @@ export const searchFunctions: FunctionTable = {
     const { read, locate } = locator(argument(types, 0));
     return scalar([read, read], bigintType, ([haystack, needle]) => locate(needle, haystack));
   }),
-  find_in_set: specialized([2, 2], bigintType, (types) => {
-    const type = comparedStringType(types, "find_in_set");
-    const { compare } = collationNamed(type.collation);
-    // The comma makes trailing spaces count, whatever the collation.
-    return scalar([textIn(type), textIn(type)], bigintType, ([wanted, list]) =>
-      list === "" ? 0 : list.split(",").findIndex((item) => compare(`${item},`, `${wanted},`) === 0) + 1,
-    );
-  }),
+  find_in_set: {
+    arity: [2, 2],
+    type: bigintType,
+    compile(args, resultType) {
+      const types = args.map((arg) => arg.type);
+      const type = comparedStringType(types, "find_in_set");
+      const { compare } = collationNamed(type.collation);
+      // The comma makes trailing spaces count, whatever the collation.
+      const placeOf = (wanted: ByteString, items: readonly ByteString[]) =>
+        items.findIndex((item) => compare(`${item},`, `${wanted},`) === 0) + 1;
+      // A constant is looked up in the definition of a SET column, not in its value.
+      const { name, members } = argument(types, 1);
+      const defined = name === "set" && argument(args, 0).isFixed ? members : undefined;
+      return scalar([textIn(type), textIn(type)], bigintType, ([wanted, list]) => {
+        const place = list === "" ? 0 : placeOf(wanted, list.split(","));
+        return place === 0 || defined === undefined ? place : placeOf(wanted, defined);
+      }).compile(args, resultType);
+    },
+  },
 };

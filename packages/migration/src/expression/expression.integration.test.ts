@@ -3,6 +3,7 @@ import { parseCreateTable, type Row } from "@skein/mysql";
 import { type DatabaseServer, startMariadb, startMysql } from "@skein/servers";
 import { afterAll, beforeAll, describe, expect, test } from "vitest";
 import { compileExpression } from "./core/compile.ts";
+import { disputedColumns } from "./core/plain-uses.ts";
 import { toText, truth } from "./core/values.ts";
 
 const create = `CREATE TABLE d.t (
@@ -183,6 +184,69 @@ describe.each([
         const same = (one: string | null) => one?.replace(/\.?0+$/, "") ?? null;
         if (same(ours) !== same(theirs)) differences.push(`row ${String(row[0])}: ${text}: ${ours}, and ${theirs} there`);
       }
+    expect(differences).toEqual([]);
+  });
+
+  test("the uses of an ENUM, a SET and a YEAR that get no warning give the same values", async () => {
+    const stored: Row[] = [
+      [1, "paid", "a,c", 2020],
+      [2, "new", "", 0],
+      [3, null, null, null],
+      [4, "", "b", 2000],
+      [5, "New ones", "a,b,c", 1999],
+    ];
+    const columns = "(id INT PRIMARY KEY, e ENUM('paid', 'new', 'New ones'), s SET('a', 'b', 'c'), y YEAR) COLLATE utf8mb4_general_ci";
+    const tuples = stored.map((row) => `(${row.map((value) => JSON.stringify(value)).join()})`);
+    await server.sql(`CREATE TABLE d.m ${columns}; INSERT IGNORE d.m VALUES ${tuples.join()}`);
+    const table = parseCreateTable(`CREATE TABLE m ${columns}`, { schema: "d", flavor });
+    const literals = [
+      "'new'",
+      "'A,C'",
+      "'b'",
+      "'b '",
+      "''",
+      "'2020'",
+      "'0'",
+      "'20'",
+      "0",
+      "2",
+      "5",
+      "20",
+      "70",
+      "1999",
+      "2020",
+      "3000",
+      "20.0",
+    ];
+    const withOne = (column: string, literal: string) => [
+      ...["=", "<=>", "<>", "<", ">=", "+", "*", "&", "|", "LIKE"].map((operator) => `${column} ${operator} ${literal}`),
+      `${literal} < ${column}`,
+      `CASE ${column} WHEN ${literal} THEN 1 ELSE 0 END`,
+      `FIND_IN_SET(${literal}, ${column})`,
+      `CONCAT(${column}, ${literal})`,
+      ...literals.flatMap((other) => [`${column} IN (${literal}, ${other})`, `${column} BETWEEN ${literal} AND ${other}`]),
+    ];
+    const plain = ["e", "s", "y"]
+      .flatMap((column) => [
+        ...["YEAR", "UPPER", "LENGTH", "CHAR_LENGTH"].map((name) => `${name}(${column})`),
+        `LEFT(${column}, 1)`,
+        `FIND_IN_SET('c', ${column})`,
+        `${column} REGEXP '^[an]'`,
+        `${column} - 0`,
+        ...literals.flatMap((literal) => withOne(column, literal)),
+      ])
+      .filter((text) => disputedColumns(text, table.columns).length === 0);
+    expect(plain.length).toBeGreaterThan(500);
+    // It gets a warning only because it is NULL in MySQL 8.0.
+    if (!server.version.startsWith("8.0.")) plain.push("YEAR(y)");
+    const answers = await server.sql(`SELECT ${plain.map((text, at) => `${text} AS v${at}`).join()} FROM d.m ORDER BY id`);
+    const differences = plain.flatMap((text, at) =>
+      stored.flatMap((row, number) => {
+        const value = compileExpression(text, table, String, undefined, flavor === "mariadb")(row);
+        const [ours, theirs] = [value === null ? null : toText(value), answers[number]?.[`v${at}`] ?? null];
+        return ours === theirs ? [] : `row ${String(row[0])}: ${text}: ${ours}, and ${theirs} there`;
+      }),
+    );
     expect(differences).toEqual([]);
   });
 

@@ -81,6 +81,19 @@ test("a row filter finds accented text that the source does not", () => {
   expect(risks(table, ["c: some"], false, "location LIKE '%E%'")).toEqual([]);
 });
 
+test.each([
+  ["IF(e IS NULL, 0, e) = 2", ["ENUM column e"]],
+  ["(e, id) IN (('new', 1), (2, 2))", ["ENUM column e"]],
+  ["e BETWEEN 1 AND 'z'", ["ENUM column e"]],
+  ["y = '0' OR s = e", ["YEAR column y", "SET column s", "ENUM column e"]],
+  ["YEAR(y) < 2021", ["YEAR column y"]],
+  ["CASE y WHEN 20 THEN 1 END", ["YEAR column y"]],
+  ["e IN ('new', 'paid') AND FIND_IN_SET('a', s) AND y > 1999 AND s IS NOT NULL", []],
+])("a row filter is named if servers may read its columns differently: %s", (expression, columns) => {
+  const table = "(id int AUTO_INCREMENT PRIMARY KEY, e enum('new', 'paid'), s set('a', 'b'), y year)";
+  expect(risks(table, ["c: some"], false, expression)).toEqual(columns.map((column) => expect.stringContaining(column)));
+});
+
 test("a row filter takes an array for NULL", () => {
   const of = (expression: string) => risks("(id int AUTO_INCREMENT PRIMARY KEY, j json)", ["c: some"], false, expression);
   expect(of("JSON_VALUE(j, '$.a') IS NULL")).toEqual([expect.stringContaining("NULL for arrays")]);

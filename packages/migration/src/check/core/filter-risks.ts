@@ -4,7 +4,8 @@ import type { CodedError } from "@skein/base";
 import { findColumn, type IndexDefinition, ignoresForeignKeys, quoteTable, type TableDefinition } from "@skein/mysql";
 import type { SubtaskConfig } from "../../config/subtask-config.ts";
 import { dmErrors } from "../../errors.ts";
-import { mayReadColumn, ruleText } from "../../expression/core/rule-text.ts";
+import { disputedColumns } from "../../expression/core/plain-uses.ts";
+import { mayReadColumn, ruleExpressions, ruleText } from "../../expression/core/rule-text.ts";
 import { createEventFilter, type EventFilter, rowEvents } from "../../filter/core/event-filter.ts";
 import { isCascading } from "../../sync/core/foreign-key-roles.ts";
 import type { PlaceName } from "../../sync/core/written-statement.ts";
@@ -131,6 +132,12 @@ export function createFilterRisks(config: Filters, isMigrated: (schema: string, 
       return [
         ...disputed.filter(([pattern]) => pattern.test(text)).map(([, gap]) => gap(rule.name)),
         ...recoded.map(({ name, type }) => `filter ${rule.name} sees the bytes of column ${name} in UTF-8, not in ${type.charset}`),
+        ...ruleExpressions(rule)
+          .flatMap((each) => disputedColumns(each, source.columns))
+          .map(
+            ({ name, type }) =>
+              `filter ${rule.name} may judge the ${type.name.toUpperCase()} column ${name} differently than the source; compare it directly with ${type.name === "year" ? "years of four digits" : "names of its members"}`,
+          ),
       ];
     });
   return (source, existing, logsCascades) =>

@@ -1,0 +1,60 @@
+/**
+ * An ENUM, a SET and a YEAR are both text and a number, and each server has rules of its own for which one an expression sees. The source
+ * cannot be asked about a logged value either, since no CAST makes these types. So only uses that all servers agree on count as safe.
+ */
+import { type Ast, type ColumnDefinition, findColumn, subexpressions } from "@skein/mysql";
+import { ExpressionError, parseFilter } from "./parse.ts";
+
+const twoSided = /^(?:=|<=>|<>|<|<=|>|>=)$/;
+const lists = /^(?:in|between)$/;
+const arithmetic = /^[-+*&|]$/;
+const textCalls = /^(?:concat|lower|upper|length|char_length|left|right|substring|substr)$/;
+
+/** The columns of those types that the expression uses in another way. */
+export function disputedColumns(text: string, columns: readonly ColumnDefinition[]): ColumnDefinition[] {
+  const found = new Set<ColumnDefinition>();
+  const visit = (node: Ast.Expression, parent?: Ast.Expression) => {
+    const column = node.kind === "column" ? findColumn(columns, node.name) : undefined;
+    if (column !== undefined && !isPlain(column.type.name, node, parent)) found.add(column);
+    for (const part of subexpressions(node)) visit(part, node);
+  };
+  try {
+    visit(parseFilter(text));
+  } catch (error) {
+    // The check of the task file reports it.
+    if (!(error instanceof ExpressionError)) throw error;
+  }
+  return [...found];
+}
+
+function isPlain(type: string, node: Ast.Expression, parent: Ast.Expression | undefined): boolean {
+  if (type !== "enum" && type !== "set" && type !== "year") return true;
+  if (parent?.kind === "operation" && parent.operator === "isNull") return true;
+  return parent !== undefined && (type === "year" ? isPlainYear(node, parent) : isPlainMember(node, parent));
+}
+
+function isPlainYear(node: Ast.Expression, parent: Ast.Expression): boolean {
+  if (parent.kind !== "operation") return false;
+  const others = parent.args.filter((arg) => arg !== node);
+  if (twoSided.test(parent.operator) || arithmetic.test(parent.operator)) return others.every((arg) => isInteger(arg) || isFullYear(arg));
+  return lists.test(parent.operator) && others.every(isFullYear);
+}
+
+function isPlainMember(node: Ast.Expression, parent: Ast.Expression): boolean {
+  if (parent.kind === "case") return parent.operand === node && parent.branches.every(({ when }) => isString(when));
+  if (parent.kind !== "call" && parent.kind !== "operation") return false;
+  const others = parent.args.filter((arg) => arg !== node);
+  const isFirst = parent.args[0] === node;
+  if (parent.kind === "call")
+    return parent.name === "find_in_set" ? !isFirst && others.every(isString) : isFirst && textCalls.test(parent.name);
+  const { operator } = parent;
+  if (operator === "like" || operator === "regexp") return isFirst;
+  if (arithmetic.test(operator)) return others.every(isInteger);
+  return (twoSided.test(operator) || (lists.test(operator) && isFirst)) && (others.every(isString) || others.every(isInteger));
+}
+
+const isInteger = (node: Ast.Expression) => node.kind === "literal" && node.type === "integer";
+/** One of digits may be taken for a member's number. */
+const isString = (node: Ast.Expression) => node.kind === "literal" && node.type === "string" && !/^\s*[-+.]?\d/.test(node.value);
+const isFullYear = (node: Ast.Expression) =>
+  node.kind === "literal" && (node.type === "integer" || node.type === "string") && /^[12]\d{3}$/.test(node.value);
