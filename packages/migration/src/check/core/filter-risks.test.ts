@@ -94,6 +94,13 @@ test.each([
   expect(risks(table, ["c: some"], false, expression)).toEqual(columns.map((column) => expect.stringContaining(column)));
 });
 
+test.each([
+  ["latin1_german2_ci", [expect.stringContaining("in UTF-8, not in latin1")]],
+  ["latin1_swedish_ci", []],
+])("a row filter counts the bytes of %s", (collation, gaps) => {
+  expect(risks(`(id int AUTO_INCREMENT PRIMARY KEY, x text COLLATE ${collation})`, ["c: some"], false, "LENGTH(x) = 1")).toEqual(gaps);
+});
+
 test("a row filter takes an array for NULL", () => {
   const of = (expression: string) => risks("(id int AUTO_INCREMENT PRIMARY KEY, j json)", ["c: some"], false, expression);
   expect(of("JSON_VALUE(j, '$.a') IS NULL")).toEqual([expect.stringContaining("NULL for arrays")]);

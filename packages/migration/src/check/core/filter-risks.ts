@@ -1,11 +1,12 @@
 /** Filters judge one table and one kind of event at a time. Cascades and partitions remove rows in ways that they do not see, and a row without a key is found by its values. */
 
 import type { CodedError } from "@skein/base";
-import { findColumn, type IndexDefinition, ignoresForeignKeys, quoteTable, type TableDefinition } from "@skein/mysql";
+import { type ColumnType, findColumn, type IndexDefinition, ignoresForeignKeys, quoteTable, type TableDefinition } from "@skein/mysql";
 import type { SubtaskConfig } from "../../config/subtask-config.ts";
 import { dmErrors } from "../../errors.ts";
 import { disputedColumns } from "../../expression/core/plain-uses.ts";
 import { mayReadColumn, ruleExpressions, ruleText } from "../../expression/core/rule-text.ts";
+import { nearestCollation } from "../../expression/core/values.ts";
 import { createEventFilter, type EventFilter, rowEvents } from "../../filter/core/event-filter.ts";
 import { isCascading } from "../../sync/core/foreign-key-roles.ts";
 import type { PlaceName } from "../../sync/core/written-statement.ts";
@@ -33,7 +34,12 @@ const disputed: readonly (readonly [RegExp, (filter: string) => string])[] = [
   ],
 ];
 const readsBytes = /\b(?:(?:(?:OCTET_|BIT_)?LENGTH|CRC32|MD5|SHA[12]?|HEX|ASCII|ORD|TO_BASE64)\s*\(|BINARY\b)/i;
-const knownCharsets = /^(?:utf8\w*|ascii|latin1|binary)$/;
+
+/** A collation that filters lack is replaced by one of UTF-8. */
+function keepsBytes({ charset, collation }: ColumnType): boolean {
+  if (charset === "latin1") return nearestCollation(collation ?? "").startsWith("latin1");
+  return /^(?:utf8\w*|ascii|binary)$/.test(charset ?? "binary");
+}
 
 export function createFilterRisks(config: Filters, isMigrated: (schema: string, table: string) => boolean): FilterRisks {
   const events = createEventFilter(config.filters, config);
@@ -127,7 +133,7 @@ export function createFilterRisks(config: Filters, isMigrated: (schema: string, 
     rowRules(source).flatMap((rule) => {
       const text = ruleText(rule);
       const recoded = readsBytes.test(text)
-        ? source.columns.filter(({ name, type }) => !knownCharsets.test(type.charset ?? "binary") && mayReadColumn(rule, name))
+        ? source.columns.filter(({ name, type }) => !keepsBytes(type) && mayReadColumn(rule, name))
         : [];
       return [
         ...disputed.filter(([pattern]) => pattern.test(text)).map(([, gap]) => gap(rule.name)),
