@@ -86,11 +86,15 @@ test.each([
   ["(e, id) IN (('new', 1), (2, 2))", ["ENUM column e"]],
   ["e BETWEEN 1 AND 'z'", ["ENUM column e"]],
   ["y = '0' OR s = e", ["YEAR column y", "SET column s", "ENUM column e"]],
+  ["blank >= 2", ["ENUM column blank"]],
+  ["FIND_IN_SET('büro', s)", ["SET column s"]],
+  ["FIND_IN_SET('b', s)", ["SET column s"]],
+  ["FIND_IN_SET('BÜRO', s)", []],
   ["YEAR(y) < 2021", ["YEAR column y"]],
   ["CASE y WHEN 20 THEN 1 END", ["YEAR column y"]],
   ["e IN ('new', 'paid') AND FIND_IN_SET('a', s) AND y > 1999 AND s IS NOT NULL", []],
 ])("a row filter is named if servers may read its columns differently: %s", (expression, columns) => {
-  const table = "(id int AUTO_INCREMENT PRIMARY KEY, e enum('new', 'paid'), s set('a', 'b'), y year)";
+  const table = "(id int AUTO_INCREMENT PRIMARY KEY, e enum('new', 'paid'), s set('a', 'b', 'B', 'BÜRO'), y year, blank enum('a', ''))";
   expect(risks(table, ["c: some"], false, expression)).toEqual(columns.map((column) => expect.stringContaining(column)));
 });
 

@@ -2,7 +2,8 @@
  * An ENUM, a SET and a YEAR are both text and a number, and each server has rules of its own for which one an expression sees. The source
  * cannot be asked about a logged value either, since no CAST makes these types. So only uses that all servers agree on count as safe.
  */
-import { type Ast, type ColumnDefinition, findColumn, subexpressions } from "@skein/mysql";
+import { type Ast, type ColumnDefinition, type ColumnType, findColumn, subexpressions } from "@skein/mysql";
+import { textOf } from "../../target/core/meta-tables.ts";
 import { ExpressionError, parseFilter } from "./parse.ts";
 
 const twoSided = /^(?:=|<=>|<>|<|<=|>|>=)$/;
@@ -15,7 +16,7 @@ export function disputedColumns(text: string, columns: readonly ColumnDefinition
   const found = new Set<ColumnDefinition>();
   const visit = (node: Ast.Expression, parent?: Ast.Expression) => {
     const column = node.kind === "column" ? findColumn(columns, node.name) : undefined;
-    if (column !== undefined && !isPlain(column.type.name, node, parent)) found.add(column);
+    if (column !== undefined && !isPlain(column.type, node, parent)) found.add(column);
     for (const part of subexpressions(node)) visit(part, node);
   };
   try {
@@ -27,10 +28,10 @@ export function disputedColumns(text: string, columns: readonly ColumnDefinition
   return [...found];
 }
 
-function isPlain(type: string, node: Ast.Expression, parent: Ast.Expression | undefined): boolean {
+function isPlain({ name: type, members = [] }: ColumnType, node: Ast.Expression, parent: Ast.Expression | undefined): boolean {
   if (type !== "enum" && type !== "set" && type !== "year") return true;
   if (parent?.kind === "operation" && parent.operator === "isNull") return true;
-  return parent !== undefined && (type === "year" ? isPlainYear(node, parent) : isPlainMember(node, parent));
+  return parent !== undefined && (type === "year" ? isPlainYear(node, parent) : isPlainMember(members, node, parent));
 }
 
 function isPlainYear(node: Ast.Expression, parent: Ast.Expression): boolean {
@@ -40,17 +41,29 @@ function isPlainYear(node: Ast.Expression, parent: Ast.Expression): boolean {
   return lists.test(parent.operator) && others.every(isFullYear);
 }
 
-function isPlainMember(node: Ast.Expression, parent: Ast.Expression): boolean {
+function isPlainMember(members: readonly string[], node: Ast.Expression, parent: Ast.Expression): boolean {
+  // A filter cannot tell such a member from the error value, or from the empty set.
+  if (members.includes("")) return false;
   if (parent.kind === "case") return parent.operand === node && parent.branches.every(({ when }) => isString(when));
   if (parent.kind !== "call" && parent.kind !== "operation") return false;
   const others = parent.args.filter((arg) => arg !== node);
   const isFirst = parent.args[0] === node;
   if (parent.kind === "call")
-    return parent.name === "find_in_set" ? !isFirst && others.every(isString) : isFirst && textCalls.test(parent.name);
+    return parent.name === "find_in_set"
+      ? !isFirst && others.every((arg) => isOneMember(members, arg))
+      : isFirst && textCalls.test(parent.name);
   const { operator } = parent;
   if (operator === "like" || operator === "regexp") return isFirst;
   if (arithmetic.test(operator)) return others.every(isInteger);
   return (twoSided.test(operator) || (lists.test(operator) && isFirst)) && (others.every(isString) || others.every(isInteger));
+}
+
+/** Servers look a constant up in the definition, each with its own idea of letter case. */
+function isOneMember(members: readonly string[], node: Ast.Expression): boolean {
+  if (node.kind !== "literal" || node.type !== "string") return false;
+  const wanted = textOf(node.value);
+  const alike = members.filter((member) => member.localeCompare(wanted, "en", { sensitivity: "base" }) === 0);
+  return alike.length === 1 && alike[0] === wanted;
 }
 
 const isInteger = (node: Ast.Expression) => node.kind === "literal" && node.type === "integer";
