@@ -61,6 +61,13 @@ async function copyWith(
   return { config, replicate: () => catchUp(config, world, state) };
 }
 
+test("a database that is dropped during the copy leaves a target that lists its tables in lower case", async () => {
+  await using target = await startMariadb(world, { settings: { "lower-case-table-names": "1" } });
+  const { replicate } = await copyWith([mariadb10, target], "DROP DATABASE d", {}, "DO 0", "CREATE TABLE Orders (id INT PRIMARY KEY)");
+  await replicate();
+  expect(await target.sql("SHOW DATABASES LIKE 'd'")).toEqual([]);
+});
+
 test("a table is copied again if a column that is checked for late times is renamed before that check", async () => {
   const logged = "CREATE TABLE k (at TIMESTAMP NULL); INSERT k VALUES ('2020-01-01')";
   await prepare(mariadb11, mysql8, { copied: "DO 0", logged });

@@ -18,7 +18,7 @@ export async function dropSchemaPartly(
   event: QueryEvent,
   signal: AbortSignal,
 ): Promise<DdlOutcome | null> {
-  const { router, tables, target, eventFilter } = options;
+  const { router, tables, target, eventFilter, foldName } = options;
   const isDuringCopy = tables.isDuringCopy(event.end);
   if (!isDuringCopy || router.routeSchema(schema) === target.metaSchema) await refuseSharedSchema(options, schema, event, signal);
   const { rows } = await target.query(
@@ -33,9 +33,13 @@ export async function dropSchemaPartly(
     if (decision === "error") throw dmErrors.eventFilter([eventType, table]);
     return decision === "do";
   };
+  // A target that ignores letter case lists its tables in lower case.
+  const written = tables.seenIn(schema).names.map((name) => router.route(schema, name).table);
+  const spellings = new Map(written.map((name) => [foldName(name), name]));
   // Filters know tables by their names in the source.
   const dropped = rows.flatMap(([name]) => {
-    const there = { schema: router.routeSchema(schema), table: textOf(name ?? "") };
+    const listed = textOf(name ?? "");
+    const there = { schema: router.routeSchema(schema), table: spellings.get(foldName(listed)) ?? listed };
     const { names, isComplete } = router.sourcesOf(schema, there);
     if (!names.every(isDropped)) return [];
     if (isComplete || !eventFilter.dependsOnTable(schema, eventTypes)) return [names];
