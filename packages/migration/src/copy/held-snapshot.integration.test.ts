@@ -44,10 +44,9 @@ test.each([
   ["InnoDB", "DROP DATABASE d; CREATE DATABASE d; CREATE TABLE d.y (v INT); INSERT d.y VALUES (3)"],
 ])("the copy of %s tables lets this through, and ends: %s", async (engine, sql) => {
   let running: Promise<unknown> | undefined;
-  let hasEnded = false;
   await migrate(engine, async () => {
-    running = source.sql(`USE d; ${sql}`).finally(() => (hasEnded = true));
-    await expect.poll(async () => hasEnded || (await hasSession("STATE LIKE 'Waiting for % lock'")), { timeout: 30_000 }).toBe(true);
+    running = source.sql(`USE d; ${sql}`);
+    await expect.poll(() => hasSession("STATE LIKE 'Waiting for % lock'"), { timeout: 30_000 }).toBe(true);
   });
   await running;
 });

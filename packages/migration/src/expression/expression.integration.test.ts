@@ -3,7 +3,7 @@ import { parseCreateTable, type Row } from "@skein/mysql";
 import { type DatabaseServer, startMariadb, startMysql } from "@skein/servers";
 import { afterAll, beforeAll, describe, expect, test } from "vitest";
 import { compileExpression } from "./core/compile.ts";
-import { disputedColumns } from "./core/plain-uses.ts";
+import { disputedColumns } from "./core/disputed-columns.ts";
 import { toText, truth } from "./core/values.ts";
 
 const create = `CREATE TABLE d.t (
@@ -219,7 +219,7 @@ describe.each([
       "20.0",
     ];
     const withOne = (column: string, literal: string) => [
-      ...["=", "<=>", "<>", "<", ">=", "+", "*", "&", "|", "LIKE"].map((operator) => `${column} ${operator} ${literal}`),
+      ...["=", "<=>", "<>", "<", "<=", ">", ">=", "+", "*", "&", "|", "LIKE"].map((operator) => `${column} ${operator} ${literal}`),
       `${literal} < ${column}`,
       `CASE ${column} WHEN ${literal} THEN 1 ELSE 0 END`,
       `FIND_IN_SET(${literal}, ${column})`,
@@ -228,7 +228,8 @@ describe.each([
     ];
     const plain = ["e", "s", "y"]
       .flatMap((column) => [
-        ...["YEAR", "UPPER", "LENGTH", "CHAR_LENGTH"].map((name) => `${name}(${column})`),
+        ...["YEAR", "UPPER", "LOWER", "LENGTH", "CHAR_LENGTH"].map((name) => `${name}(${column})`),
+        ...["LEFT", "RIGHT", "SUBSTRING", "SUBSTR"].map((name) => `${name}(${column}, 2)`),
         `LEFT(${column}, 1)`,
         `FIND_IN_SET('c', ${column})`,
         `${column} REGEXP '^[an]'`,

@@ -4,7 +4,7 @@ import type { CodedError } from "@skein/base";
 import { type ColumnType, findColumn, type IndexDefinition, ignoresForeignKeys, quoteTable, type TableDefinition } from "@skein/mysql";
 import type { SubtaskConfig } from "../../config/subtask-config.ts";
 import { dmErrors } from "../../errors.ts";
-import { disputedColumns } from "../../expression/core/plain-uses.ts";
+import { disputedColumns } from "../../expression/core/disputed-columns.ts";
 import { mayReadColumn, ruleExpressions, ruleText } from "../../expression/core/rule-text.ts";
 import { nearestCollation } from "../../expression/core/values.ts";
 import { createEventFilter, type EventFilter, rowEvents } from "../../filter/core/event-filter.ts";
