@@ -68,6 +68,52 @@ test("a database that is dropped during the copy leaves a target that lists its 
   expect(await target.sql("SHOW DATABASES LIKE 'd'")).toEqual([]);
 });
 
+describe.each([
+  ["MariaDB", () => [mariadb10, mariadb11] as const],
+  ["MySQL", () => [mysql8, mysql9] as const],
+])("%s: a database that changes before any table has its watermark", (_family, pair) => {
+  /** Returns the codes of the warnings. */
+  async function migrate(early: string, afterCopy = async () => {}): Promise<number[]> {
+    const [source, target] = pair();
+    await prepare(source, target, { copied: "DO 0", logged: "CREATE TABLE u (id INT PRIMARY KEY); INSERT u VALUES (1)" });
+    const config = testSubtask(source, target, { mode: "all", name: "early" });
+    let ran: Promise<unknown> | undefined;
+    const at = async (point: string) => void (point === "copy:begin" && (await (ran ??= source.sql(early))));
+    await using copy = createCopyUnit(nodeWorld({ faults: { at } }), config, { worker: "w1" });
+    await copy.run(never);
+    await afterCopy();
+    await using connection = await openSource(world, config.to, never);
+    await catchUp(config, world, await loadCopyState(connection, config, source.family, never));
+    return (await listWarnings(connection, config, never)).map(({ warning }) => warning.code);
+  }
+  const collations = () => pair()[1].sql("SELECT DEFAULT_COLLATION_NAME c FROM information_schema.SCHEMATA WHERE SCHEMA_NAME = 'd'");
+
+  test("is altered", async () => {
+    expect(await migrate("ALTER DATABASE d COLLATE latin1_bin")).toEqual([]);
+    expect(await collations()).toEqual([{ c: "latin1_bin" }]);
+  });
+
+  test("is dropped", async () => {
+    expect(await migrate("DROP DATABASE d")).toEqual([]);
+    expect(await collations()).toEqual([]);
+  });
+
+  test("gives a warning, and no stop, if that part of the binlog is purged", async () => {
+    const [source, target] = pair();
+    const logs = async () => (await source.sql("SHOW BINARY LOGS")).map((row) => String(row["Log_name"]));
+    const purge = async () => {
+      await source.sql(`PURGE BINARY LOGS TO '${(await logs()).at(-1)}'`);
+      return await logs();
+    };
+    const afterCopy = async () => {
+      await expect.poll(purge, { timeout: 30_000 }).toHaveLength(1);
+      await source.sql("INSERT d.u VALUES (2)");
+    };
+    expect(await migrate("FLUSH BINARY LOGS", afterCopy)).toEqual([36206]);
+    expect(await expectEqual(source, target, "d")).toBeGreaterThan(0);
+  });
+});
+
 test("a table is copied again if a column that is checked for late times is renamed before that check", async () => {
   const logged = "CREATE TABLE k (at TIMESTAMP NULL); INSERT k VALUES ('2020-01-01')";
   await prepare(mariadb11, mysql8, { copied: "DO 0", logged });

@@ -49,6 +49,8 @@ export interface DoneChunk extends Chunk {
 export interface CopyState {
   /** Also those that the task has left out since. */
   readonly unfinished: readonly Pick<CopyTableRow, "schema" | "table">[];
+  /** Where the copy began. Before `lowest` if every table has started again since. */
+  readonly begin: Position;
   readonly lowest: Position;
   /** Every table that was there at this position is known. */
   readonly end: Position;
@@ -260,6 +262,7 @@ export async function loadCopyState(
   const byName = new Map(tables.map((one) => [`${one.schema}\u0000${one.table}`, one]));
   return {
     unfinished: rows.filter(({ state }) => state === "waiting" || state === "copying"),
+    begin: lower(lowest ?? begin, begin),
     lowest: lowest ?? begin,
     end: whole?.high ?? begin,
     tables,

@@ -73,8 +73,7 @@ async function* loggedReplacements(run: CopyRun, { connection, begin, movesBefor
     if (outline === null) continue;
     const place = { end: event.end, gtid };
     const isCopiedBefore = (table: CopyTable | undefined) => table?.row.low != null && !order.isCovered(place, table.row.low);
-    // Replication begins at the lowest watermark, so it knows nothing of a tool's earlier steps.
-    if (run.tables.some(isCopiedBefore)) shadows?.watch(outline, event);
+    shadows?.watch(outline, event);
     // Replication turns a tool's swap into an ALTER.
     for (const rename of renamesOf(outline, event.schema))
       if (shadows?.take(rename.from) !== true) yield { ...rename, isCopiedBefore, sql: event.sql, isLike: false };

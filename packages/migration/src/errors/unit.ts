@@ -417,6 +417,13 @@ export const unitErrors = {
     "If the dump or backup was taken on this node, no action is needed. Otherwise please run `validation repair --all-rows`.",
     { level: "medium", scope: "upstream" },
   ),
+  copyBeginPurged: syncUnit(
+    36206,
+    (begin: string, start: string) =>
+      `the binlog from the copy's beginning, ${begin}, is purged; an ALTER DATABASE or DROP DATABASE before ${start} is not replicated`,
+    "No rows are missing. Please compare `SHOW DATABASES` and `SHOW CREATE DATABASE` on both servers, then use `validation clear-warnings`.",
+    { level: "medium", scope: "upstream" },
+  ),
   valueChanged: syncUnit(
     36104,
     (column: string, value: string) => `column ${column} of the target would change the value ${value}`,

@@ -6,15 +6,14 @@ import { isHalfLoaded } from "../copy/loaded-dump.ts";
 import { dmErrors } from "../errors.ts";
 import type { TableFilter } from "../filter/core/table-filter.ts";
 import type { Target } from "../target/target.ts";
-import type { RowWarnings } from "./row-warnings.ts";
 import { isAtStartTime, type StartPointFacts, watermarksOf } from "./start-point.ts";
 import type { CopyWatermarks } from "./tables.ts";
 
-export interface EarlierCopyFacts extends Pick<StartPointFacts, "config" | "order" | "flavor" | "options" | "copy" | "stored"> {
+export interface EarlierCopyFacts
+  extends Pick<StartPointFacts, "config" | "order" | "flavor" | "options" | "copy" | "stored" | "warnings"> {
   readonly target: Target;
   readonly filter: TableFilter;
   readonly start: Position;
-  readonly warnings: RowWarnings;
 }
 
 /** Throws 36181. Returns the copy of an earlier `full` or `load` task, if this is the first replication after it. */

@@ -5,6 +5,7 @@ import {
   comparePositions,
   formatPosition,
   gtidSetAt,
+  listBinlogs,
   mariadbGtidsByReading,
   type Position,
   parseGtidSet,
@@ -13,7 +14,9 @@ import type { StartOptions, SubtaskConfig } from "../config/subtask-config.ts";
 import { endpointOf } from "../endpoint.ts";
 import { dmErrors } from "../errors.ts";
 import type { GlobalCheckpoint } from "../target/checkpoint-store.ts";
+import { isLaterFile } from "./core/binlog-names.ts";
 import type { LogOrder } from "./core/log-order.ts";
+import type { RowWarnings } from "./row-warnings.ts";
 import { positionAtTime } from "./start-time.ts";
 import type { CopyWatermarks } from "./tables.ts";
 
@@ -32,6 +35,7 @@ export interface StartPointFacts {
   readonly master: Position;
   /** The server that the source is now. */
   readonly server: string;
+  readonly warnings: RowWarnings;
 }
 
 export interface StartPoint {
@@ -50,12 +54,26 @@ export function hasStartPosition({ meta }: SubtaskConfig): boolean {
 }
 
 export async function findStartPoint(facts: StartPointFacts, signal: AbortSignal): Promise<StartPoint> {
-  const { position, safeUntil } = isAtStartTime(facts.options, facts.copy)
+  const copy = facts.stored === null && facts.copy !== null ? await fromBegin(facts, facts.copy, signal) : facts.copy;
+  const { position, safeUntil } = isAtStartTime(facts.options, copy)
     ? // Rows that an earlier run has applied are met again.
       { position: await timePoint(facts, signal), safeUntil: facts.stored === null ? null : facts.master }
-    : knownPoint(facts);
-  if (facts.stored === null && facts.copy !== null) await refuseSetback(facts, facts.copy, signal);
+    : knownPoint({ ...facts, copy });
+  if (facts.stored === null && copy !== null) await refuseSetback(facts, copy, signal);
   return { position: await withGtid(facts, position, signal), safeUntil };
+}
+
+/** A copy whose tables have all started again is not lost because the source has purged the binlog from before that. */
+async function fromBegin({ source, warnings }: StartPointFacts, copy: CopyWatermarks, signal: AbortSignal): Promise<CopyWatermarks> {
+  const { lowest, begin = lowest } = copy;
+  if (begin.file !== lowest.file) {
+    const oldest = (await listBinlogs(source, signal))[0]?.file ?? "";
+    if (isLaterFile(begin.file, oldest) && !isLaterFile(lowest.file, oldest)) {
+      warnings.raise("copy's begin", () => dmErrors.copyBeginPurged([formatPosition(begin), formatPosition(lowest)]));
+      return copy;
+    }
+  }
+  return { ...copy, lowest: begin };
 }
 
 /** Up to where the target may contain changes that this task did not apply. Safe mode at its first start says that there may be some. */

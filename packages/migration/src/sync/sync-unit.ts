@@ -291,7 +291,7 @@ class Syncer implements SyncUnit {
     if (online !== null) await loadOnline(target, online, signal);
 
     const { position: start, safeUntil } = await findStartPoint(
-      { world, log, config, order, flavor, source, options: startOptions, copy, stored: stored.global, master, server },
+      { world, log, config, order, flavor, source, options: startOptions, copy, stored: stored.global, master, server, warnings },
       signal,
     );
     const { filter, router } = this.#selection();

@@ -35,7 +35,9 @@ import { hasJsonTable, hasLongTimestamps } from "./server-defaults.ts";
 
 /** The positions at which the full copy read each table. */
 export interface CopyWatermarks {
-  /** Where replication must start. */
+  /** Where the copy began. What happened to whole databases since then is only in the binlog. Default: `lowest`. */
+  readonly begin?: Position;
+  /** The rows of every table are from here or later. */
   readonly lowest: Position;
   /** Every table that was there at this position is known. */
   readonly end: Position;
