@@ -85,6 +85,22 @@ describe.each(["optimistic", "pessimistic"] as const)("%s", (shardMode) => {
     expect(await rollOut(parent, statements)).toEqual([]);
   });
 
+  test.each([
+    "MODIFY b BIGINT",
+    "MODIFY e ENUM('x', 'y')",
+    "MODIFY n INT NULL",
+    "ADD KEY k (b)",
+    // A pessimistic lock waits for the new shard, since these leave no trace in types and names.
+    ...(shardMode === "optimistic" ? ["ALTER b SET DEFAULT 4", "MODIFY b INT COMMENT 'x'"] : []),
+  ])("%s arrives although a new shard has brought it first", async (clause) => {
+    const tables = "CREATE TABLE t (id INT PRIMARY KEY, b INT, e ENUM('x'), n INT NOT NULL)";
+    onTestFinished(async () => void (await source.sql("DROP DATABASE IF EXISTS s3; DROP DATABASE x")));
+    await source.sql(`CREATE DATABASE x; USE x; ${tables}; ${alters(clause)}`);
+    const create = String((await source.sql("SHOW CREATE TABLE x.t"))[0]?.["Create Table"]);
+    const statements = async () => void (await source.sql(`CREATE DATABASE s3; USE s3; ${create}; ${onShards(alters(clause))}`));
+    expect(await rollOut(tables, statements)).toEqual([]);
+  });
+
   test("a change of only the display width arrives, since drivers read TINYINT(1) as a boolean", async () => {
     const tables = "CREATE TABLE t (id INT PRIMARY KEY, a TINYINT, b BOOLEAN, c INT)";
     await rollOut(tables, alters("MODIFY a BOOLEAN", "MODIFY b TINYINT", "MODIFY c INT(5)"));

@@ -46,12 +46,12 @@ import { nullWhenClosed } from "../target/target-errors.ts";
 import { columnsWithOtherDefault, warnOfTimes } from "./column-doubts.ts";
 import { partKey } from "./core/ask.ts";
 import { addedReferences } from "./core/cascades.ts";
-import { type Change, describeChange, dropsDuplicates, type TargetLacks } from "./core/change.ts";
+import { type Change, describeChange, dropsDuplicates, type TargetFacts } from "./core/change.ts";
 import { type Request, type Run, type StatementPlace, type TableRef, tableName } from "./core/group.ts";
 import type { Cause, Standing } from "./core/holds.ts";
 import { jointDoubts } from "./core/joint-doubts.ts";
 import { asRedefinition, dropPart, type Part, partsOf, refOf, withoutMethod } from "./core/parts.ts";
-import { hasKey, structureOf } from "./core/structure.ts";
+import { structureOf } from "./core/structure.ts";
 import type { SourceShards } from "./source-shards.ts";
 import { warnOfUnseenTables } from "./unseen-tables.ts";
 
@@ -317,13 +317,13 @@ export class ShardDdl {
     const before = await tables.track(schema, table, signal);
     if (before === null) return await this.#plainly(part, turn);
     const changes: Change[] = [];
-    const lacks = await this.#targetLacks(part.table);
+    const facts = await this.#targetFacts(part.table);
     let after = before;
     try {
       for (const statement of part.statements) {
         const was = after;
         after = this.#tracked(statement, part.table, turn) ?? was;
-        const change = describeChange(this.#shown(statement), statement, structureOf(was), structureOf(after), lacks);
+        const change = describeChange(this.#shown(statement), statement, structureOf(was), structureOf(after), facts);
         changes.push(!turn.isSkipped && this.#isFiltered(statement, was) ? { ...change, effect: { kind: "none" } } : change);
       }
     } finally {
@@ -350,11 +350,11 @@ export class ShardDdl {
     return outcome;
   }
 
-  async #targetLacks(shard: TableRef): Promise<TargetLacks> {
+  async #targetFacts(shard: TableRef): Promise<TargetFacts> {
     const { shards, tables, target } = this.#options;
     const { schema, table } = shards.targetOf(shard);
     const there = await tables.targetDefinition(schema, table, this.#logged.signal).catch(nullWhenClosed);
-    return { key: there !== null && !hasKey(there), nullDocuments: target.flavor === "mariadb" };
+    return { structure: there ?? undefined, lacksNullDocuments: target.flavor === "mariadb" };
   }
 
   /** Whether the target has the structure of this shard, so that it can be read back from there. */

@@ -1,7 +1,19 @@
 /** What one clause of an ALTER TABLE means for the table that shards are merged into. */
 import type { AlterChange, ColumnDefinition, DdlStatement } from "@skein/mysql";
 import { getsNullDocument } from "../../sync/core/alter-for-mariadb.ts";
-import { columnOf, hasKey, holds, indexOf, isSameIndex, isUnique, nameOf, readsClock, type Structure } from "./structure.ts";
+import {
+  columnOf,
+  hasIndex,
+  hasKey,
+  holds,
+  indexOf,
+  isSameColumn,
+  isSameIndex,
+  isUnique,
+  nameOf,
+  readsClock,
+  type Structure,
+} from "./structure.ts";
 
 export type Effect =
   /** It concerns only the shard's own storage or counter, or an event filter ignores it. */
@@ -20,23 +32,41 @@ export interface Change {
   readonly effect: Effect;
   /** Column names that no longer mean the same column afterwards. */
   readonly retires: readonly string[];
+  /** The target was seen without this index or this form of the column. Another shard may have joined with it. */
+  readonly isMissing?: boolean;
 }
 
-/** What the target's table lacks although the shard has it. */
-export interface TargetLacks {
-  readonly key?: boolean;
+export interface TargetFacts {
+  /** Undefined if the target has no such table. */
+  readonly structure?: Structure | undefined;
   /** MariaDB fills a JSON NOT NULL column with '' instead of the document `null`. */
-  readonly nullDocuments?: boolean;
+  readonly lacksNullDocuments?: boolean;
 }
 
-export function describeChange(sql: string, statement: DdlStatement, before: Structure, after: Structure, lacks: TargetLacks = {}): Change {
+export function describeChange(
+  sql: string,
+  statement: DdlStatement,
+  before: Structure,
+  after: Structure,
+  target: TargetFacts = {},
+): Change {
   const clauses = clausesOf(statement);
   const retires = clauses.flatMap(retiredBy);
   const kept = { ...before, columns: before.columns.filter((column) => !retires.includes(nameOf(column))) };
   const effects = clauses.map((clause) => effectOf(clause, clause.kind === "addColumn" ? kept : before, after));
-  const effect = combined(effects, hasKey(before) && lacks.key !== true);
-  const isMisfilled = lacks.nullDocuments === true && effect.kind === "addColumn" && getsNullDocument(effect.column);
-  return { sql, effect: isMisfilled ? together("other") : effect, retires };
+  const effect = combined(effects, hasKey(before) && hasKey(target.structure ?? before));
+  if (target.lacksNullDocuments === true && effect.kind === "addColumn" && getsNullDocument(effect.column))
+    return { sql, effect: together("other"), retires };
+  return { sql, effect, retires, isMissing: target.structure !== undefined && isMissing(effect, before, target.structure) };
+}
+
+function isMissing(effect: Effect, before: Structure, target: Structure): boolean {
+  if (effect.kind === "addIndex") return !hasIndex(target, effect.name);
+  if (effect.kind !== "widenColumn") return false;
+  const { column } = effect;
+  const [was, there] = [columnOf(before, nameOf(column)), columnOf(target, nameOf(column))];
+  if (was === undefined || there === undefined || !holds(column, there)) return false;
+  return !holds(there, column) || (isSameColumn(there, was) && !isSameColumn(there, column));
 }
 
 /** ALTER IGNORE keeps one row per new key, which in the target would be one of all shards. */

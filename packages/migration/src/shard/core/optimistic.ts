@@ -4,7 +4,7 @@
  */
 import type { ColumnDefinition } from "@skein/mysql";
 import { dmErrors } from "../../errors.ts";
-import type { Effect } from "./change.ts";
+import type { Change } from "./change.ts";
 import { type AlterRequest, activeMembers, type Group, isShard, lockId, type Member, type Rules, type Step, shardName } from "./group.ts";
 import {
   columnOf,
@@ -36,7 +36,7 @@ export function optimisticVerdict(group: Group, member: Member, request: AlterRe
   const others = activeMembers(group).filter((other) => !isShard(other, member));
   const retired = request.changes.flatMap(({ retires }) => retires);
   if (retired.some((name) => columnOf(request.after, name) !== undefined)) return null;
-  const outcomes = request.changes.map(({ sql, effect }) => outcomeOf({ group, member, others, rules, after: request.after }, sql, effect));
+  const outcomes = request.changes.map((change) => outcomeOf({ group, member, others, rules, after: request.after }, change));
   if (outcomes.includes("together")) return null;
   const conflict = outcomes.find((outcome) => typeof outcome === "object");
   if (conflict !== undefined) return waitFor(conflict.awaited, conflict);
@@ -44,7 +44,7 @@ export function optimisticVerdict(group: Group, member: Member, request: AlterRe
   return steps.every((step) => step === "skip") ? { kind: "pass" } : { kind: "run", steps, isJoint: false };
 }
 
-function outcomeOf(asking: Asking, sql: string, effect: Effect): Outcome {
+function outcomeOf(asking: Asking, { sql, effect, isMissing = false }: Change): Outcome {
   const { group, others } = asking;
   // The columns of a shard that has yet to pass a joint statement do not show what it will need.
   const isSomeBehind = others.some(({ version }) => version < group.version);
@@ -54,11 +54,11 @@ function outcomeOf(asking: Asking, sql: string, effect: Effect): Outcome {
     case "addColumn":
       return addColumn(asking, sql, effect.column);
     case "widenColumn":
-      return isSomeBehind ? "together" : widenColumn(asking, effect.column);
+      return isSomeBehind ? "together" : widenColumn(asking, effect.column, isMissing);
     case "dropColumn":
       return isSomeBehind || holdersOf(others, effect.name).length > 0 ? "skip" : "run";
     case "addIndex":
-      return addIndex(asking, effect.name);
+      return addIndex(asking, effect.name, isMissing);
     case "dropIndex":
       return others.some(({ structure }) => hasIndex(structure, effect.name)) ? "skip" : "run";
     case "together":
@@ -97,14 +97,15 @@ function addColumn({ group, member, others, rules }: Asking, sql: string, column
 }
 
 /** A shard that drops an index and adds another of its name finds the old one in the target, which the others still have. */
-function addIndex({ group: { lastRun }, others, after }: Asking, name: string): Outcome {
+function addIndex({ group: { lastRun }, others, after }: Asking, name: string, isMissing: boolean): Outcome {
   const [theirs] = others.flatMap(({ structure }) => indexOf(structure, name) ?? []);
-  if (theirs === undefined) return "run";
-  const there = (lastRun && indexOf(lastRun, name)) ?? theirs;
+  const ran = lastRun && indexOf(lastRun, name);
+  if (theirs === undefined || (isMissing && ran === undefined)) return "run";
+  const there = ran ?? theirs;
   return isUnique(there.kind) || isSameIndex(there, indexOf(after, name)) ? "skip" : "replace";
 }
 
-function widenColumn({ group: { lastRun }, member, others, after }: Asking, column: ColumnDefinition): Outcome {
+function widenColumn({ group: { lastRun }, member, others, after }: Asking, column: ColumnDefinition, isMissing: boolean): Outcome {
   const theirs = holdersOf(others, nameOf(column)).map((holder) => holder.column);
   const was = columnOf(member.structure, nameOf(column));
   // Rows of shards that lack the column must keep getting the default that those shards will add it with.
@@ -112,6 +113,8 @@ function widenColumn({ group: { lastRun }, member, others, after }: Asking, colu
     columnOf(structure, nameOf(column)) === undefined && !dropped.includes(nameOf(column));
   if (others.some(hasYetToAdd) && was !== undefined && !fillsAlike(was, column)) return "together";
   const there = lastRun && columnOf(lastRun, nameOf(column));
+  // A run that the group records may be later than the look at the target.
+  if (isMissing && there === undefined) return "run";
   const isThere = (there === undefined ? theirs : [there]).some((other) => isSameColumn(other, column));
   if (isThere && !movesColumns(member.structure, after)) return "skip";
   const all = theirs.concat(there ?? []);
