@@ -1,9 +1,10 @@
 /** Tables that the source changes after their own copy, while the copy of others goes on. */
 import { nodeWorld, seededRandom } from "@skein/base";
-import { type DatabaseServer, startMariadb, startMysql } from "@skein/servers";
+import { type DatabaseServer, startMariadb } from "@skein/servers";
 import { repeatCommand, seeds } from "@skein/sim";
-import { afterAll, beforeAll, describe, expect, onTestFinished, test } from "vitest";
+import { describe, expect, onTestFinished, test } from "vitest";
 import type { SubtaskConfig } from "../config/subtask-config.ts";
+import { mariadb10, mariadb11, mysql8, mysql9, useFourServers } from "../sync/testing/four-servers.ts";
 import { catchUp, prepare } from "../sync/testing/history.ts";
 import { comparedWarnings, expectEqual, never, start, synced, world } from "../sync/testing/running-unit.ts";
 import { listWarnings } from "../target/row-warning-store.ts";
@@ -15,21 +16,7 @@ import { createTable, randomDeployment } from "./testing/random-deployments.ts";
 
 type Pair = readonly [source: DatabaseServer, target: DatabaseServer];
 
-const servers = new AsyncDisposableStack();
-let mariadb10: DatabaseServer;
-let mariadb11: DatabaseServer;
-let mysql8: DatabaseServer;
-let mysql9: DatabaseServer;
-beforeAll(async () => {
-  const own = (server: DatabaseServer) => servers.use(server);
-  [mariadb10, mariadb11, mysql8, mysql9] = await Promise.all([
-    startMariadb(world, { release: "mariadb" }).then(own),
-    startMariadb(world, { release: "mariadb-11" }).then(own),
-    startMysql(world, { release: "mysql-8" }).then(own),
-    startMysql(world, { release: "mysql-9" }).then(own),
-  ]);
-});
-afterAll(() => servers.disposeAsync());
+useFourServers();
 
 /** Runs `early` once the tables are listed, and `during` before the whole copy ends. Returns the task, and a function that replicates from there. */
 async function copyWith(

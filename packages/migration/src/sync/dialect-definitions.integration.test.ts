@@ -1,26 +1,12 @@
 /** Names, keys and defaults that a table must keep on a server of another family or version. */
 
-import { type DatabaseServer, startMariadb, startMysql } from "@skein/servers";
-import { afterAll, beforeAll, describe, expect, test } from "vitest";
+import { type DatabaseServer } from "@skein/servers";
+import { describe, expect, test } from "vitest";
 import { cascade, oneRow, withParent } from "./testing/dialect-histories.ts";
+import { mariadb10, mariadb11, mysql8, mysql9, useFourServers } from "./testing/four-servers.ts";
 import { catchUp, check, dumpAndLoad, prepare, reportedDifferences, watchDifferences } from "./testing/history.ts";
-import { world } from "./testing/running-unit.ts";
 
-const servers = new AsyncDisposableStack();
-let mariadb10: DatabaseServer;
-let mariadb11: DatabaseServer;
-let mysql8: DatabaseServer;
-let mysql9: DatabaseServer;
-beforeAll(async () => {
-  const own = (server: DatabaseServer) => servers.use(server);
-  [mariadb10, mariadb11, mysql8, mysql9] = await Promise.all([
-    startMariadb(world, { release: "mariadb" }).then(own),
-    startMariadb(world, { release: "mariadb-11" }).then(own),
-    startMysql(world, { release: "mysql-8" }).then(own),
-    startMysql(world, { release: "mysql-9" }).then(own),
-  ]);
-});
-afterAll(() => servers.disposeAsync());
+useFourServers();
 
 describe("definitions", () => {
   const families = () => [[mariadb10, mysql9] as const, [mysql8, mariadb10] as const];

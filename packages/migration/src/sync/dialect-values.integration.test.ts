@@ -1,24 +1,10 @@
 /** Values that the source holds and that a target of another family or version would change. */
-import { type DatabaseServer, startMariadb, startMysql } from "@skein/servers";
-import { afterAll, beforeAll, describe, expect, onTestFinished, test } from "vitest";
+import { beforeAll, describe, expect, onTestFinished, test } from "vitest";
+import { mariadb10, mariadb11, mysql8, mysql9, useFourServers } from "./testing/four-servers.ts";
 import { catchUp, check, copyWith, dumpAndLoad, prepare, reportedDifferences, warningsOf } from "./testing/history.ts";
-import { expectEqual, world } from "./testing/running-unit.ts";
+import { expectEqual } from "./testing/running-unit.ts";
 
-const servers = new AsyncDisposableStack();
-let mariadb10: DatabaseServer;
-let mariadb11: DatabaseServer;
-let mysql8: DatabaseServer;
-let mysql9: DatabaseServer;
-beforeAll(async () => {
-  const own = (server: DatabaseServer) => servers.use(server);
-  [mariadb10, mariadb11, mysql8, mysql9] = await Promise.all([
-    startMariadb(world, { release: "mariadb" }).then(own),
-    startMariadb(world, { release: "mariadb-11" }).then(own),
-    startMysql(world, { release: "mysql-8" }).then(own),
-    startMysql(world, { release: "mysql-9" }).then(own),
-  ]);
-});
-afterAll(() => servers.disposeAsync());
+useFourServers();
 
 test("a NULL that the target would replace with an id stops the task", async () => {
   const sql = "CREATE TABLE t (n INT AUTO_INCREMENT NULL, KEY (n)); INSERT INTO t VALUES (1); UPDATE t SET n = NULL";

@@ -2,42 +2,14 @@
 
 import { mkdtempDisposable } from "node:fs/promises";
 import { tmpdir } from "node:os";
-import { type DatabaseServer, startMariadb, startMysql } from "@skein/servers";
-import { afterAll, beforeAll, describe, expect, test } from "vitest";
-import { checkTask } from "../check/check-task.ts";
-import { createCopyUnit } from "../copy/copy-unit.ts";
-import { asCodedError } from "../errors.ts";
-import { withNextStep } from "../next-step.ts";
-import { testSubtask } from "../testing/subtask.ts";
+import { type DatabaseServer } from "@skein/servers";
+import { describe, expect, test } from "vitest";
 import { betweenFamilies, cascade, conversion, fromMariadb, fromMysql, oneRow, withParent } from "./testing/dialect-histories.ts";
-import {
-  catchUp,
-  check,
-  comparingRows,
-  doubtsOf,
-  dumpAndLoad,
-  type History,
-  prepare,
-  reportedDifferences,
-  warningsOf,
-} from "./testing/history.ts";
-import { comparedWarnings, expectEqual, expectSameStructures, never, start, synced, world } from "./testing/running-unit.ts";
+import { mariadb10, mariadb11, mysql8, mysql9, useFourServers } from "./testing/four-servers.ts";
+import { catchUp, check, comparingRows, doubtsOf, dumpAndLoad, prepare, reportedDifferences, warningsOf } from "./testing/history.ts";
+import { comparedWarnings, expectEqual, expectSameStructures, start, synced } from "./testing/running-unit.ts";
 
-const servers = new AsyncDisposableStack();
-let mariadb10: DatabaseServer;
-let mariadb11: DatabaseServer;
-let mysql8: DatabaseServer;
-let mysql9: DatabaseServer;
-beforeAll(async () => {
-  const own = (server: DatabaseServer) => servers.use(server);
-  [mariadb10, mariadb11, mysql8, mysql9] = await Promise.all([
-    startMariadb(world, { release: "mariadb" }).then(own),
-    startMariadb(world, { release: "mariadb-11" }).then(own),
-    startMysql(world, { release: "mysql-8" }).then(own),
-    startMysql(world, { release: "mysql-9" }).then(own),
-  ]);
-});
-afterAll(() => servers.disposeAsync());
+useFourServers();
 
 test.each([
   ["INT", "1600000000", "DATETIME"],
@@ -244,127 +216,6 @@ test("MySQL's CREATE TABLE … SELECT arrives with table options and partitions"
       CREATE TABLE v PARTITION BY HASH (id) PARTITIONS 2 SELECT * FROM t; CREATE TABLE w ROW_FORMAT=COMPACT SELECT * FROM t WHERE 0`,
   }));
 
-test("a database that keeps the target's collation is reported, and one that got the nearest is not", async () => {
-  const config = await prepare(mysql8, mariadb10, { copied: oneRow, logged: "DO 0" });
-  await mariadb10.sql("CREATE DATABASE é CHARSET latin1");
-  await mysql8.sql("CREATE DATABASE IF NOT EXISTS é COLLATE utf8mb4_0900_as_cs");
-  const warnings = await warningsOf(config);
-  for (const server of [mysql8, mariadb10]) await server.sql("DROP DATABASE é");
-  const alter = "ALTER DATABASE `é` CHARACTER SET utf8mb4 COLLATE utf8mb4_uca1400_nopad_as_cs";
-  expect(warnings).toMatchObject([{ code: 26121, detail: expect.stringContaining(alter) }]);
-});
-
-test("between versions of MySQL, a default with a division is reported", async () => {
-  const config = await prepare(mysql8, mysql9, { copied: oneRow, logged: "ALTER TABLE t ADD q DOUBLE DEFAULT (a / 3)" });
-  expect(await doubtsOf(config)).toMatchObject([{ code: 36173 }, { code: 26135 }]);
-});
-
-test("tables that MySQL cannot have fail the precheck by name, unless the target has them", async () => {
-  const logged = `CREATE SEQUENCE s; CREATE TABLE n (id INT PRIMARY KEY DEFAULT NEXTVAL(s));
-    CREATE TABLE p (id INT PRIMARY KEY, a DATE, b DATE, PERIOD FOR span (a, b));
-    CREATE TABLE q (id INT PRIMARY KEY, v CHAR(20) DEFAULT 'nextval(s)'); CREATE TABLE own LIKE n`;
-  const config = await prepare(mariadb10, mysql9, { prepared: "CREATE TABLE own (id INT PRIMARY KEY)", copied: "DO 0", logged });
-  const { report } = await checkTask(world, [{ ...config, mode: "all", name: "fresh" }]);
-  const problems = report.results.flatMap(({ errors = [] }) => errors);
-  expect(problems.filter(({ severity }) => severity === "fail").map(({ short_error }) => short_error)).toEqual([
-    expect.stringMatching(/44020.*table `d`.`n`: .* the sequence in the default of column id/),
-    expect.stringMatching(/44020.*table `d`.`p`: .* the period span/),
-  ]);
-});
-
-test.each([
-  ["MariaDB", "ENUM('a ', 'b') CHARSET binary", "a member of a binary enum that ends in a space"],
-  ["MySQL", "DECIMAL(50, 38)", "a decimal with 38 decimals"],
-])("%s cannot have a column %s, copied or replicated", async (family, type, reason) => {
-  const [source, target] = family === "MySQL" ? [mariadb10, mysql9] : [mysql8, mariadb10];
-  const config = await prepare(source, target, { copied: "DO 0", logged: `CREATE TABLE t (id INT PRIMARY KEY, v ${type})` });
-  expect((await checkTask(world, [{ ...config, mode: "all", name: "fresh" }])).text).toContain(reason);
-  await expect(catchUp(config)).rejects.toThrow(reason);
-});
-
-test("nor such a member of a binary table", () =>
-  check(mysql8, mariadb10, { copied: "DO 0", logged: "CREATE TABLE t (v ENUM('a ', 'b')) CHARSET binary", stopsWith: 44020 }));
-
-test("a charset, a collation or a type that the target lacks fails the precheck by name", async () => {
-  const logged = "CREATE TABLE g (id INT PRIMARY KEY, s CHAR(2) CHARSET gb18030); CREATE TABLE v (id INT PRIMARY KEY, e VECTOR(2))";
-  const failures = async (target: DatabaseServer, source = mysql9, tables = logged) => {
-    const config = await prepare(source, target, { copied: "DO 0", logged: tables });
-    const { report } = await checkTask(world, [{ ...config, mode: "all", name: "fresh" }]);
-    return report.results
-      .flatMap(({ errors = [] }) => errors)
-      .flatMap(({ severity, short_error }) => (severity === "fail" ? short_error : []));
-  };
-  expect(await failures(mariadb11)).toEqual([expect.stringContaining("ALTER TABLE `d`.`g` CONVERT TO")]);
-  expect(await failures(mysql8)).toEqual([expect.stringMatching(/44020.*table `d`.`v`: .* the type vector/)]);
-  const collated = await failures(mariadb10, mariadb11, "CREATE TABLE c (id INT PRIMARY KEY, s TEXT COLLATE utf8mb4_general1400_as_ci)");
-  expect(collated).toEqual([expect.stringMatching(/44020.*table `d`.`c`: .* the collation utf8mb4_general1400_as_ci/)]);
-});
-
-test.each([
-  {
-    advice: "DROP CHECK",
-    pair: () => [mariadb10, mysql9] as const,
-    copied: "CREATE TABLE t (id INT); INSERT t VALUES (1); ALTER TABLE t ADD j JSON NOT NULL",
-    remedy: "ALTER TABLE d.t DROP CHECK t_chk_1",
-  },
-  {
-    advice: "LONGBLOB",
-    pair: () => [mariadb10, mysql9] as const,
-    copied: "CREATE TABLE t (id INT); INSERT t VALUES (1); ALTER TABLE t ADD g POINT NOT NULL",
-    remedy: "ALTER TABLE d.t MODIFY g LONGBLOB NOT NULL",
-  },
-  {
-    advice: "plain column",
-    pair: () => [mysql8, mariadb10] as const,
-    copied: "CREATE TABLE t (id INT PRIMARY KEY, c CHAR(5), n INT AS (LENGTH(c)), KEY (n)); INSERT t (id, c) VALUES (1, 'a')",
-    remedy: "CREATE TABLE d.t (id INT PRIMARY KEY, c CHAR(5), n INT)",
-  },
-])("a copy that stops with the advice $advice resumes once that is followed", async ({ advice, pair, copied, remedy }) => {
-  const [source, target] = pair();
-  const error = await prepare(source, target, { copied, logged: "DO 0" }).catch((thrown: unknown) => withNextStep(asCodedError(thrown)));
-  expect(error).toMatchObject({ detail: expect.stringContaining("`d`.`t`"), workaround: expect.stringContaining(advice) });
-  await target.sql(remedy);
-  await using copy = createCopyUnit(world, testSubtask(source, target, { mode: "full" }), { worker: "w1" });
-  await copy.run(never);
-  expect(await target.sql("SELECT id FROM d.t")).toEqual([{ id: "1" }]);
-});
-
-describe("defaults that the servers read differently", () => {
-  const member = "ADD e ENUM('0', '1', '2') NOT NULL DEFAULT 1";
-  const bytes = String.raw`ADD b BLOB DEFAULT (_binary'\0ab'), ADD c BLOB DEFAULT (_binary'ü'), ADD k BLOB DEFAULT (_binary'a\\b\n')`;
-  const added = (columns: string): History => ({ copied: oneRow, logged: `ALTER TABLE t ${columns}` });
-  const created = "CREATE TABLE u (e ENUM('0', '1', '2') DEFAULT 1)";
-
-  test("from MySQL, members and bytes arrive equal", async () => {
-    const history = added(`${member}, ${bytes}; ${created}`);
-    expect(await warningsOf(await prepare(mysql9, mariadb11, history))).toEqual([]);
-    await expectEqual(mysql9, mariadb11, "d");
-  });
-
-  test("between versions of MySQL, members arrive equal", async () => {
-    expect(await warningsOf(await prepare(mysql8, mysql9, added(`${member}; ${created}`)))).toEqual([]);
-    await expectEqual(mysql8, mysql9, "d");
-  });
-
-  test("from MariaDB, members and the current time arrive equal", async () => {
-    const times = "ADD f DATETIME(6) DEFAULT NOW() ON UPDATE NOW(), ADD g DATE DEFAULT NOW(), ADD h DATETIME(6) DEFAULT NOW(3)";
-    const history = added(`${member}, ${times}; ${created}; CREATE TABLE v (f DATETIME(6) DEFAULT NOW())`);
-    expect(await warningsOf(await prepare(mariadb10, mysql9, history))).toEqual([]);
-    await expectEqual(mariadb10, mysql9, "d");
-  });
-
-  test.each([
-    ["MySQL", ["TEXT DEFAULT (_latin1'ü')", "DATETIME DEFAULT (NOW(6))", "DATE DEFAULT '2020-01-01 23:59:59.7'"]],
-    ["MariaDB", [String.raw`BLOB DEFAULT _binary'\0ab'`, "TEXT DEFAULT (_utf8mb4'ü')", "DATETIME(6) DEFAULT (NOW())", "INT DEFAULT x'31'"]],
-  ])("from %s, the others are reported after they are gone", async (family, columns) => {
-    const [source, target] = family === "MySQL" ? [mysql8, mariadb11] : [mariadb10, mysql9];
-    const adds = columns.map((column, at) => `ADD c${at} ${column}`).join();
-    const drops = columns.map((_, at) => `ALTER c${at} DROP DEFAULT`).join();
-    const warnings = await warningsOf(await prepare(source, target, added(`${adds}; ALTER TABLE t ${drops}`)));
-    expect(warnings.filter(({ code }) => code === 36173)).toHaveLength(columns.length);
-  });
-});
-
 describe.each([
   ["MariaDB", () => [mariadb10, mariadb11] as const],
   ["MySQL", () => [mysql8, mysql9] as const],
@@ -388,100 +239,6 @@ describe.each([
     expect(migrate("CREATE TABLE x LIKE p; ALTER TABLE p ADD n INT FIRST")).rejects.toMatchObject({ code: 10006 }));
 });
 
-test("defaults that the families only print differently are no difference", async () => {
-  const columns = `a BOOL DEFAULT (TRUE), b DECIMAL(4,2) DEFAULT (false), c BINARY(3) DEFAULT ('a'), d DATETIME DEFAULT '2020-12-31 23:59:59.9'`;
-  const history = { copied: `CREATE TABLE t (${columns})`, logged: `CREATE TABLE u (${columns})` };
-  expect(await reportedDifferences(mysql8, mariadb10, history)).toEqual([]);
-});
-
-test("a JSON column that CREATE TABLE … SELECT leaves without a default is reported", async () => {
-  const copied = "CREATE TABLE t (id INT, j JSON); ALTER TABLE t ALTER j DROP DEFAULT";
-  const differences = await reportedDifferences(mysql8, mysql9, { copied, logged: "CREATE TABLE u SELECT * FROM t" });
-  expect(differences).toEqual([expect.stringContaining("column j: default is none in the source and NULL in the target")]);
-});
-
-test("an empty default that MySQL ignores does not reach the target", async () => {
-  const columns = ["a TEXT NOT NULL DEFAULT ''", "b BLOB DEFAULT ''"];
-  const logged = `SET sql_mode = ''; CREATE TABLE u (${columns.join()}); ALTER TABLE t ADD (${columns.join()})`;
-  const copied = "CREATE TABLE t (id INT PRIMARY KEY); INSERT t VALUES (1)";
-  for (const target of [mariadb10, mysql9]) expect(await reportedDifferences(mysql8, target, { copied, logged })).toEqual([]);
-});
-
-test("MariaDB's sequences, comments on databases, JSON and newest collations are reported for MySQL", async () => {
-  const copied = `ALTER DATABASE d COMMENT 'shop'; CREATE SEQUENCE early;
-    CREATE TABLE t (j JSON, s VARCHAR(9)) COLLATE utf8mb4_uca1400_ai_ci`;
-  const config = await prepare(mariadb11, mysql9, { copied, logged: "CREATE SEQUENCE late" });
-  expect((await doubtsOf(config)).map(({ code, detail }) => `${code} ${/`d`.`(\w+)`/.exec(detail)?.[1]}`)).toEqual([
-    "26143 early",
-    "26143 late",
-    "26135 t",
-  ]);
-  const report = JSON.stringify((await checkTask(world, [{ ...config, mode: "all", name: "fresh" }])).report);
-  expect(report).toContain("sequence `d`.`early` is not migrated");
-  expect(report).toContain("`d` differently: the comment of the schema is left out");
-  expect(report).toContain("utf8mb4_uca1400_ai_ci gets utf8mb4_0900_ai_ci");
-});
-
-test("a database whose new tables would no longer be encrypted is named by the precheck", async () => {
-  const config = await prepare(mysql9, mariadb11, { copied: "ALTER DATABASE d ENCRYPTION 'Y'", logged: "DO 0" });
-  const { text } = await checkTask(world, [{ ...config, mode: "all", name: "fresh" }]);
-  expect(text).toContain("`d` differently: ENCRYPTION='Y' of the schema is left out");
-});
-
-test("a database that would no longer be read-only is named by the precheck, also within MySQL", async () => {
-  const config = await prepare(mysql9, mysql8, { copied: "ALTER DATABASE d READ ONLY = 1", logged: "DO 0" });
-  const { text } = await checkTask(world, [{ ...config, mode: "all", name: "fresh" }]);
-  await mysql9.sql("ALTER DATABASE d READ ONLY = 0");
-  expect(text).toContain("`d` differently: READ ONLY of the schema is left out");
-});
-
-test.each([
-  ["MariaDB", "ALTER TABLE t ENGINE MyISAM", () => [mariadb10, mariadb11] as const],
-  ["MySQL", "INSERT t (id) VALUES (2)", () => [mariadb11, mysql8] as const],
-  ["an older MariaDB", "DO 0", () => [mariadb11, mariadb10] as const],
-])("the copy gives %s the emoji of a default, which MariaDB prints as a question mark", async (_name, more, pair) => {
-  const columns = "a VARCHAR(9) DEFAULT 'é👍?', b CHAR(2) CHARSET utf16 NOT NULL DEFAULT '👎', c CHAR(1) DEFAULT '?'";
-  const copied = `CREATE TABLE t (id INT PRIMARY KEY, ${columns}) CHARSET utf8mb4; ${more}`;
-  expect(await doubtsOf(await prepare(...pair(), { copied, logged: "DO 0" }))).toEqual([]);
-  await pair()[1].sql("INSERT d.t (id) VALUES (1)");
-  expect(await pair()[1].sql("SELECT HEX(a) a, HEX(b) b, c FROM d.t WHERE id = 1")).toEqual([
-    { a: "C3A9F09F918D3F", b: "D83DDC4E", c: "?" },
-  ]);
-});
-
-test.each([
-  ["MariaDB", () => mariadb11],
-  ["MySQL", () => mysql8],
-])("a dump gives %s the emoji of a default", async (_name, target) => {
-  const columns = "a VARCHAR(9) NOT NULL DEFAULT '''👍\\\\' COMMENT 'x', b CHAR(2) CHARSET utf16 DEFAULT '👎'";
-  await dumpAndLoad(mariadb10, target(), `CREATE TABLE t (id INT PRIMARY KEY, ${columns}) CHARSET utf8mb4`);
-  await target().sql("INSERT d.t (id) VALUES (1)");
-  expect(await target().sql("SELECT HEX(a) a, HEX(b) b FROM d.t")).toEqual([{ a: "27F09F918D5C", b: "D83DDC4E" }]);
-});
-
-test.each([
-  ["MariaDB", () => [mariadb10, mariadb11] as const],
-  ["MariaDB and MySQL", () => [mariadb11, mysql9] as const],
-  ["MySQL and MariaDB", () => [mysql8, mariadb10] as const],
-  ["MySQL", () => [mysql9, mysql8] as const],
-])("the emoji of defaults are compared in %s", async (_name, pair) => {
-  const table = (a: string, b: string) => `CREATE TABLE t (id INT PRIMARY KEY, a VARCHAR(9) DEFAULT '${a}', f FLOAT DEFAULT 1234567,
-    b CHAR(2) CHARSET utf16 COLLATE utf16_bin DEFAULT '${b}', same VARCHAR(9) DEFAULT 'it''s 👍?') CHARSET utf8mb4 COLLATE utf8mb4_bin`;
-  const config = await prepare(...pair(), { prepared: table("?", "👎"), copied: table("👍", "👍"), logged: "DO 0" });
-  const differences = (await warningsOf(config)).filter(({ code }) => code === 26107).map(({ detail }) => detail);
-  expect(differences).toEqual([
-    "the definition of `d`.`t` differs in the target: column a: default is '👍' in the source and '?' in the target; column b: default is '👍' in the source and '👎' in the target",
-  ]);
-});
-
-test("an insert that omits a column gets the emoji of its default in MySQL, and stops if the target has another default", async () => {
-  const table = (icon: string) => `CREATE TABLE t (id INT PRIMARY KEY, a VARCHAR(9) NOT NULL DEFAULT '${icon}',
-    b VARCHAR(9) CHARSET utf16 DEFAULT 'it''s 👎', c CHAR(1) DEFAULT '?') CHARSET utf8mb4 COLLATE utf8mb4_bin`;
-  const history = { copied: table("👍"), logged: "SET binlog_row_image = MINIMAL; INSERT t (id) VALUES (1)" };
-  await check(mariadb11, mysql8, history);
-  await check(mariadb11, mysql8, { ...history, prepared: table("x"), stopsWith: 36107 });
-});
-
 test("tables and partitions with folders of their own get those of the other family's server", async () => {
   await using folder = await mkdtempDisposable(`${tmpdir()}/skein-folder-`);
   const there = `DATA DIRECTORY '${folder.path}'`;
@@ -490,15 +247,6 @@ test("tables and partitions with folders of their own get those of the other fam
     ALTER TABLE ${name}_parts ADD PARTITION (PARTITION q VALUES IN (2) ${there}); INSERT ${name}_parts VALUES (1), (2)`;
   await check(mariadb10, mysql8, { copied: tables("t"), logged: tables("u") });
   await mariadb10.sql("DROP DATABASE d");
-});
-
-test("the emoji that MariaDB's CREATE TABLE … SELECT loses in a default is reported", async () => {
-  const logged = "CREATE TABLE t (s CHAR(1) CHARSET utf8mb4 DEFAULT '👍'); CREATE TABLE u SELECT * FROM t";
-  const warnings = await doubtsOf(await prepare(mariadb10, mariadb11, { copied: "", logged }));
-  expect(warnings).toMatchObject([
-    { code: 26107, detail: expect.stringContaining("column s: default is '👍' in the source and '?' in the target") },
-    { code: 26102, detail: expect.stringContaining("`d`.`u`.`s`") },
-  ]);
 });
 
 describe("the index that a copied foreign key has brought", () => {
@@ -566,25 +314,6 @@ test.each([
 });
 
 test.each([
-  ["CREATE TABLE n (v INT) PAGE_COMPRESSED = 1", 26146, "`d`.`n` differently: table option PAGE_COMPRESSED is left out"],
-  ["ALTER TABLE t ENGINE = Aria", 26146, "`d`.`t` differently: storage engine Aria becomes InnoDB"],
-  ["CREATE TABLE n (y YEAR(2))", 26146, "`d`.`n` differently: type year(2) becomes year"],
-  ["ALTER TABLE t ADD y YEAR(2)", 26146, "`d`.`t` differently: type year(2) becomes year"],
-  ["ALTER DATABASE d COMMENT 'shop'", 26146, "`d` differently: the comment of the schema is left out"],
-  ["ALTER TABLE t ADD s VARCHAR(9) COLLATE utf8mb4_uca1400_as_cs", 26144, "utf8mb4_uca1400_as_cs gets utf8mb4_0900_as_cs"],
-  ["ALTER TABLE t ADD s VARCHAR(9) COLLATE utf8mb4_uca1400_swedish_nopad_ai_ci", 26144, "gets utf8mb4_sv_0900_ai_ci"],
-  ["ALTER TABLE t ADD s VARCHAR(9) COLLATE utf8mb4_sv_0900_ai_ci", 26144, "gets another utf8mb4_sv_0900_ai_ci"],
-  ["ALTER DATABASE d COLLATE utf8mb4_uca1400_as_ci", 26144, "utf8mb4_uca1400_as_ci gets utf8mb4_0900_as_ci"],
-])("what MySQL lacks for %s is in the status, since no precheck saw it", async (logged, code, detail) => {
-  const warnings = await warningsOf(await prepare(mariadb11, mysql9, { copied: "CREATE TABLE t (id INT)", logged }));
-  expect(warnings).toMatchObject([{ code, detail: expect.stringContaining(detail) }]);
-});
-
-test("a new table with the collation of its schema does not repeat the precheck's warning", async () => {
-  expect(await warningsOf(await prepare(mariadb11, mysql9, { copied: "DO 0", logged: "CREATE TABLE t (s TEXT)" }))).toEqual([]);
-});
-
-test.each([
   ["PRIMARY KEY (e, n)", "MODIFY v BIGINT"],
   ["UNIQUE (v)", "MODIFY n BIGINT NOT NULL"],
   ["PRIMARY KEY (n)", "COMMENT 'no statement that is known to copy'"],
@@ -605,11 +334,4 @@ test("a cascade over a CHAR key without padding is reported where it misses a ro
   };
   for (const target of [mariadb10, mariadb11]) expect(await seen(target)).toEqual(["Strasse", true]);
   expect(await seen(mysql9)).toEqual([null, false]);
-});
-
-test("a cascade from a CHAR without padding into a VARCHAR is named by the precheck", async () => {
-  const copied = `ALTER DATABASE d COLLATE utf8mb4_0900_ai_ci; CREATE TABLE p (k CHAR(4) PRIMARY KEY);
-    CREATE TABLE c (k VARCHAR(9), FOREIGN KEY (k) REFERENCES p (k) ON DELETE SET NULL)`;
-  const config = await prepare(mysql8, mariadb10, { copied, logged: "DO 0" });
-  expect((await checkTask(world, [{ ...config, mode: "all", name: "fresh" }])).text).toMatch(/26130.*`d`.`c`.`k`/);
 });
