@@ -86,7 +86,7 @@ test.each([
   ["(e, id) IN (('new', 1), (2, 2))", ["ENUM column e"]],
   ["e BETWEEN 1 AND 'z'", ["ENUM column e"]],
   ["y = '0' OR s = e", ["YEAR column y", "SET column s", "ENUM column e"]],
-  ["blank >= 2", ["ENUM column blank"]],
+  ["blank >= 2", ["ENUM column blank differently than the source; its member ''"]],
   ["FIND_IN_SET('büro', s)", ["SET column s"]],
   ["FIND_IN_SET('b', s)", ["SET column s"]],
   ["FIND_IN_SET('BÜRO', s)", []],

@@ -4,7 +4,7 @@ import type { CodedError } from "@skein/base";
 import { type ColumnType, findColumn, type IndexDefinition, ignoresForeignKeys, quoteTable, type TableDefinition } from "@skein/mysql";
 import type { SubtaskConfig } from "../../config/subtask-config.ts";
 import { dmErrors } from "../../errors.ts";
-import { disputedColumns } from "../../expression/core/disputed-columns.ts";
+import { disputedColumns, plainUseOf } from "../../expression/core/disputed-columns.ts";
 import { mayReadColumn, ruleExpressions, ruleText } from "../../expression/core/rule-text.ts";
 import { nearestCollation } from "../../expression/core/values.ts";
 import { createEventFilter, type EventFilter, rowEvents } from "../../filter/core/event-filter.ts";
@@ -142,7 +142,7 @@ export function createFilterRisks(config: Filters, isMigrated: (schema: string, 
           .flatMap((each) => disputedColumns(each, source.columns))
           .map(
             ({ name, type }) =>
-              `filter ${rule.name} may judge the ${type.name.toUpperCase()} column ${name} differently than the source; compare it directly with ${type.name === "year" ? "years of four digits" : "names of its members"}`,
+              `filter ${rule.name} may judge the ${type.name.toUpperCase()} column ${name} differently than the source; ${plainUseOf(type)}`,
           ),
       ];
     });

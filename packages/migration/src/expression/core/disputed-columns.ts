@@ -28,6 +28,14 @@ export function disputedColumns(text: string, columns: readonly ColumnDefinition
   return [...found];
 }
 
+/** Advice for a disputed column. */
+export function plainUseOf({ name, members = [] }: ColumnType): string {
+  if (name === "year") return "compare it directly with years of four digits";
+  return members.includes("")
+    ? "its member '' looks like no member at all, so filter by another column"
+    : "compare it directly with names of its members";
+}
+
 function isPlain({ name: type, members = [] }: ColumnType, node: Ast.Expression, parent: Ast.Expression | undefined): boolean {
   if (type !== "enum" && type !== "set" && type !== "year") return true;
   if (parent?.kind === "operation" && parent.operator === "isNull") return true;
