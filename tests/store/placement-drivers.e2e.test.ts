@@ -5,11 +5,12 @@
 import { mkdtemp, rm } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { type Child, nodeWorld } from "@skein/base";
+import { nodeWorld } from "@skein/base";
 import { whyNoNamespaces } from "@skein/cli";
 import { createKvClient } from "@skein/kvclient";
 import { checkoutFolder } from "@skein/servers";
 import { expect, test } from "vitest";
+import { until } from "../support/until.ts";
 
 const world = nodeWorld();
 const main = join(checkoutFolder, "packages/cli/src/main.ts");
@@ -23,14 +24,9 @@ const ctl = async (...words: readonly string[]) => {
 };
 
 /** Polls the status table until it matches. */
-async function untilStatus(child: Child, pattern: RegExp): Promise<string> {
-  let last = "";
-  for (const endMs = world.clock.monotonicMs() + 60_000; world.clock.monotonicMs() < endMs; ) {
-    last = (await ctl("status")).text;
-    if (pattern.test(last)) return last;
-    await Promise.race([world.clock.sleep(250), child.exited]);
-  }
-  throw new Error(`the table never told ${pattern}:\n${last}`);
+function untilStatus(pattern: RegExp): Promise<string> {
+  const status = async () => (await ctl("status")).text;
+  return until(`the status ${pattern}`, status, (text) => pattern.test(text));
 }
 
 /** Numbers that are written one after the other until the end, and how long the longest of these took. */
@@ -56,8 +52,8 @@ class Series {
   /** Waits for `count` more writes. */
   async advance(count: number): Promise<void> {
     const wanted = this.written + count;
-    for (const endMs = world.clock.monotonicMs() + 2 * gapMsMax; this.written < wanted; await world.clock.sleep(20))
-      if (world.clock.monotonicMs() > endMs) throw new Error(`${this.written} of ${wanted} were written`);
+    const written = async () => this.written;
+    await until(`write ${wanted}`, written, (count) => count >= wanted, { limitMs: 2 * gapMsMax });
   }
 }
 
@@ -89,21 +85,21 @@ test("three placement drivers: stores and clients keep working when the leader i
       const stop = new AbortController();
       const working = Promise.all([puts.run(stop.signal), transactions.run(stop.signal)]);
       working.catch(() => {}); // awaited below
-      const leader = async () => /(pd-\d) \S+ \(leader\)/.exec(await untilStatus(child, /pd-\d \S+ \(leader\)( ·|\n)/))?.[1] ?? "";
+      const leader = async () => /(pd-\d) \S+ \(leader\)/.exec(await untilStatus(/pd-\d \S+ \(leader\)( ·|\n)/))?.[1] ?? "";
       const another = (than: string) => new RegExp(`(?!${than})pd-\\d \\S+ \\(leader\\)( ·|\\n)`);
 
       await transactions.advance(20);
       const killed = await leader();
       expect(await ctl("kill", killed)).toEqual({ code: 0, text: `${killed} was killed (kill -9)\n` });
-      await untilStatus(child, another(killed));
+      await untilStatus(another(killed));
       await transactions.advance(20);
       expect((await ctl("restart", killed)).code).toBe(0);
       expect((await ctl("add-store", "zone=west")).text).toContain("store-4 was added");
-      await untilStatus(child, /store-4 +\d+ +Up +running/);
+      await untilStatus(/store-4 +\d+ +Up +running/);
 
       const frozen = await leader();
       expect((await ctl("pause", frozen)).code).toBe(0);
-      await untilStatus(child, another(frozen));
+      await untilStatus(another(frozen));
       await transactions.advance(20);
       expect((await ctl("resume", frozen)).code).toBe(0);
 
@@ -111,10 +107,10 @@ test("three placement drivers: stores and clients keep working when the leader i
         const cut = await leader();
         // a store on the leader's side: it cannot reach the new leader
         expect((await ctl("partition", cut, "store-4")).text).toBe(`${cut}, store-4 are cut off\n`);
-        await untilStatus(child, another(cut));
+        await untilStatus(another(cut));
         await transactions.advance(20);
         expect((await ctl("heal")).code).toBe(0);
-        await untilStatus(child, /store-4 +\d+ +Up +running/);
+        await untilStatus(/store-4 +\d+ +Up +running/);
       } else expect((await ctl("partition", "pd-1")).text).toContain("cannot partition the network");
 
       await puts.advance(20);

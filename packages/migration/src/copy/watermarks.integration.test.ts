@@ -11,9 +11,7 @@ import { endpoint, never, subtask, world } from "./testing/fixture.ts";
 const visible = async (connection: Connection, id: number) =>
   (await connection.query(`SELECT 1 FROM d.t WHERE id = ${id}`)).rows.length === 1;
 
-async function until(condition: () => Promise<boolean>): Promise<void> {
-  while (!(await condition())) await world.clock.sleep(5);
-}
+const until = (holds: () => Promise<boolean>) => expect.poll(holds, { timeout: 30_000, interval: 5 }).toBe(true);
 
 describe.each([
   [

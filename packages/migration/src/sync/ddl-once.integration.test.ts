@@ -4,13 +4,7 @@ import { testSubtask } from "../testing/subtask.ts";
 import { catchUp, prepare } from "./testing/history.ts";
 import { expectEqual, expectSameStructures, start, synced, world } from "./testing/running-unit.ts";
 
-async function until(holds: () => Promise<boolean>): Promise<void> {
-  for (let tries = 0; tries < 3000; tries++) {
-    if (await holds()) return;
-    await world.clock.sleep(10);
-  }
-  throw new Error("it never became true");
-}
+const until = (holds: () => Promise<boolean>) => expect.poll(holds, { timeout: 30_000, interval: 5 }).toBe(true);
 
 describe("a run that ends between a DDL and its checkpoint", () => {
   let source: DatabaseServer;
