@@ -37,7 +37,7 @@ import { onlineStatement } from "../sync/online-store.ts";
 import type { RebuiltDdl } from "../sync/rebuilt-ddl.ts";
 import { refuseOwnValues } from "../sync/refused-alters.ts";
 import type { SchemaCharsets } from "../sync/schema-charsets.ts";
-import { keepingCounter, startShardCounter } from "../sync/table-counters.ts";
+import { keepingCounter, raiseMergedCounter } from "../sync/table-counters.ts";
 import type { TimeZones } from "../sync/time-zones.ts";
 import { withToolSession } from "../sync/tool-statements.ts";
 import { isCreatedByTool } from "../sync/tool-steps.ts";
@@ -343,6 +343,8 @@ export class ShardDdl {
     });
     // A shard that waits may get another statement from the operator.
     if (shards.holds.standing(shards.holdKey(part.table), this.#logged.place) === "held") return outcome;
+    for (const statement of turn.isSkipped ? [] : part.statements)
+      if (!this.#isFiltered(statement, before)) await raiseMergedCounter(this.#options, statement, signal);
     const target = tableName(shards.targetOf(part.table));
     const reason = "the target already had it with another default when a shard added it";
     for (const name of refilled)
@@ -402,7 +404,7 @@ export class ShardDdl {
     const isSkipped = turn.isSkipped || this.#isFiltered(statement);
     const request: Request = { kind: "create", sql: `CREATE TABLE ${tableName(part.table)}`, structure: structureOf(table) };
     const outcome = await this.#ask(part, request, { ...turn, isSkipped }, { track: () => this.#keep({ kind: "tableCreated", table }) });
-    if (!isSkipped && !this.#hasHeld) await startShardCounter(this.#options, statement, signal);
+    if (!isSkipped && !this.#hasHeld) await raiseMergedCounter(this.#options, statement, signal);
     return outcome;
   }
 

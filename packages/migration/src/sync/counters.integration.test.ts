@@ -88,14 +88,17 @@ describe.each(["mariadb", "mysql"])("the counter in %s", (family) => {
   });
 
   test.each([
-    ["pessimistic", 2000, "2000"],
-    ["optimistic", 2000, "2000"],
-    ["pessimistic", 3, "51"],
-  ] as const)("follows a shard that joins in %s mode with AUTO_INCREMENT=%i, but never back", async (shardMode, asked, id) => {
+    ["pessimistic", "AUTO_INCREMENT=2000", "2000"],
+    ["optimistic", "AUTO_INCREMENT=2000", "2000"],
+    ["pessimistic", "AUTO_INCREMENT=3", "51"],
+    ["pessimistic", "; ALTER TABLE t2 AUTO_INCREMENT=2000", "2000"],
+    ["optimistic", "; ALTER TABLE t2 FORCE, AUTO_INCREMENT=2000", "2000"],
+    ["optimistic", "; ALTER TABLE t2 AUTO_INCREMENT=3", "51"],
+  ] as const)("follows a shard that joins in %s mode with %s, but never back", async (shardMode, asked, id) => {
     const columns = "(id INT AUTO_INCREMENT PRIMARY KEY)";
     const config = await prepare(mariadb, target(), {
       copied: `CREATE TABLE t ${columns}`,
-      logged: `INSERT t VALUES (50); DELETE FROM t; CREATE TABLE t2 ${columns} AUTO_INCREMENT=${asked}`,
+      logged: `INSERT t VALUES (50); DELETE FROM t; CREATE TABLE t2 ${columns} ${asked}`,
     });
     const routes = [
       {

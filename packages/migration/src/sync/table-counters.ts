@@ -17,7 +17,7 @@ export async function keepingCounter(options: DdlHandlerOptions, statement: DdlS
   const { router, tables, target, beforeExecute } = options;
   if (statement.kind !== "alterTable") return statement;
   const { schema = "", name } = statement.table;
-  const asked = statement.changes.flatMap((change) => (change.kind === "options" ? change.options : [])).findLast(isCounter);
+  const asked = counterIn(statement);
   if (asked === undefined || !tables.isWanted(schema, name)) return statement;
   await beforeExecute();
   const present = nextNumberOf((await readTargetTable(target, router.route(schema, name), signal))?.create ?? "");
@@ -35,9 +35,9 @@ export async function startCounter(options: DdlHandlerOptions, logged: LoggedDdl
   if (asked !== null) await raiseTo(options, asked, signal);
 }
 
-/** For a shard that has joined a merged table. `create` has the shard's qualified name. */
-export async function startShardCounter(options: DdlHandlerOptions, create: DdlStatement, signal: AbortSignal): Promise<void> {
-  const asked = startIn(create, "");
+/** For a shard's CREATE or ALTER, which does not run on a merged table. `statement` has the shard's qualified name. */
+export async function raiseMergedCounter(options: DdlHandlerOptions, statement: DdlStatement, signal: AbortSignal): Promise<void> {
+  const asked = startIn(statement, "");
   if (asked !== null) await raiseTo(options, asked, signal);
 }
 
@@ -57,13 +57,18 @@ interface AskedStart extends PlaceName {
 
 function askedStart(logged: LoggedDdl): AskedStart | null {
   const [create] = /AUTO_INCREMENT[\s=]+\d/i.test(logged.event.sql) ? (logged.tryStatements() ?? []) : [];
-  return startIn(create, logged.event.schema);
+  return create?.kind === "createTable" ? startIn(create, logged.event.schema) : null;
 }
 
-function startIn(create: DdlStatement | undefined, defaultSchema: string): AskedStart | null {
-  if (create?.kind !== "createTable") return null;
-  const start = BigInt(create.options?.findLast(isCounter)?.value ?? 1);
-  return start > 1n ? { schema: create.table.schema ?? defaultSchema, name: create.table.name, start } : null;
+function startIn(statement: DdlStatement, defaultSchema: string): AskedStart | null {
+  if (statement.kind !== "createTable" && statement.kind !== "alterTable") return null;
+  const start = BigInt(counterIn(statement)?.value ?? 1);
+  return start > 1n ? { schema: statement.table.schema ?? defaultSchema, name: statement.table.name, start } : null;
+}
+
+function counterIn(statement: Extract<DdlStatement, { readonly kind: "createTable" | "alterTable" }>) {
+  if (statement.kind === "createTable") return statement.options?.findLast(isCounter);
+  return statement.changes.flatMap((change) => (change.kind === "options" ? change.options : [])).findLast(isCounter);
 }
 
 async function raiseTo({ router, target }: DdlHandlerOptions, { schema, name, start }: AskedStart, signal: AbortSignal): Promise<void> {
