@@ -48,6 +48,44 @@ async function copyWith(
   return { config, replicate: () => catchUp(config, world, state) };
 }
 
+describe.each([
+  ["its own", "d"],
+  ["another", "e"],
+])("a database is dropped during the copy, and a pattern routes its table into %s", (_name, targetSchema) => {
+  const extracts = { extractTable: null, extractSchema: null, extractSource: null };
+  const routes = [{ schemaPattern: "d*", tablePattern: "t_*", targetSchema, targetTable: "t", ...extracts }];
+  const shard = (name: string, id: number) => `CREATE TABLE ${name} (id INT PRIMARY KEY); INSERT ${name} VALUES (${id})`;
+
+  async function migrate(others: string): Promise<void> {
+    const clean = "DROP DATABASE IF EXISTS d2; DROP DATABASE IF EXISTS e";
+    onTestFinished(async () => void (await Promise.all([mariadb10, mariadb11].map((server) => server.sql(clean)))));
+    // It stands for any table that keeps the database from going as a whole.
+    const own = "CREATE TABLE own (id INT PRIMARY KEY)";
+    const { replicate } = await copyWith([mariadb10, mariadb11], "DROP DATABASE d", { routes }, own, `${shard("t_1", 1)}; ${others}`);
+    await replicate();
+  }
+
+  test("the table goes too", async () => {
+    await migrate("DO 0");
+    expect(await mariadb11.sql("SELECT TABLE_NAME t FROM information_schema.TABLES WHERE TABLE_SCHEMA IN ('d', 'e')")).toEqual([
+      { t: "own" },
+    ]);
+  });
+
+  test("the database goes too if it has nothing else", async () => {
+    onTestFinished(async () => void (await mariadb11.sql("DROP DATABASE IF EXISTS e")));
+    const whole = [...routes, { schemaPattern: "d", tablePattern: "", targetSchema, targetTable: "", ...extracts }];
+    const { replicate } = await copyWith([mariadb10, mariadb11], "DROP DATABASE d", { routes: whole }, "DO 0", shard("t_1", 1));
+    await replicate();
+    expect(await mariadb11.sql(`SHOW DATABASES LIKE '${targetSchema}'`)).toEqual([]);
+  });
+
+  test("the task stops if the table is merged", async () => {
+    await expect(migrate(`CREATE DATABASE d2; ${shard("d2.t_2", 2)}`)).rejects.toMatchObject({ code: 36140 });
+    expect(await mariadb11.sql(`SELECT id FROM ${targetSchema}.t ORDER BY id`)).toEqual([{ id: "1" }, { id: "2" }]);
+  });
+});
+
 test("a database that is dropped during the copy leaves a target that lists its tables in lower case", async () => {
   await using target = await startMariadb(world, { settings: { "lower-case-table-names": "1" } });
   const { replicate } = await copyWith([mariadb10, target], "DROP DATABASE d", {}, "DO 0", "CREATE TABLE Orders (id INT PRIMARY KEY)");
@@ -163,15 +201,17 @@ describe.each([
   });
 
   test.each([
-    ["drop table", "CREATE TABLE n LIKE u; RENAME TABLE u TO o, n TO u; DROP TABLE o"],
-    ["drop table", "RENAME TABLE u TO o"],
-    ["drop column", "ALTER TABLE u ADD w INT; ALTER TABLE u DROP w; ALTER TABLE u RENAME o"],
-  ])("warns that a filter for %s did not hold: %s", async (event, during) => {
+    ["drop table", "CREATE TABLE n LIKE u; RENAME TABLE u TO o, n TO u; DROP TABLE o", ["u", "o"]],
+    ["drop table", "RENAME TABLE u TO o", ["u"]],
+    ["drop column", "ALTER TABLE u ADD w INT; ALTER TABLE u DROP w; ALTER TABLE u RENAME o", ["u"]],
+  ])("warns that a filter for %s did not hold: %s", async (event, during, named) => {
     const filters = [{ schemaPattern: "d", tablePattern: "", events: [event], sqlPatterns: [], action: "Ignore" as const }];
     const { config, replicate } = await copyWith(pair(), during, { filters });
     await replicate();
     await using connection = await openSource(world, config.to, never);
-    expect(await listWarnings(connection, config, never)).toMatchObject([{ warning: { code: 36178 } }]);
+    expect(await listWarnings(connection, config, never)).toMatchObject(
+      named.map((name) => ({ warning: { code: 36178, detail: expect.stringContaining(`\`d\`.\`${name}\``) } })),
+    );
   });
 
   test.each([

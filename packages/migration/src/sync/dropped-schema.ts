@@ -1,6 +1,7 @@
 /** DROP DATABASE, where some of its tables have to stay in the target. */
 import { type DdlStatement, type QueryEvent, quoteTable } from "@skein/mysql";
 import { dmErrors } from "../errors.ts";
+import { tableName } from "../shard/core/group.ts";
 import { textLiteral, textOf } from "../target/core/meta-tables.ts";
 import { excerpt } from "./core/excerpt.ts";
 import { type DdlHandlerOptions, type DdlOutcome, nothingDone } from "./ddl-options.ts";
@@ -36,11 +37,17 @@ export async function dropSchemaPartly(
   // A target that ignores letter case lists its tables in lower case.
   const written = tables.seenIn(schema).names.map((name) => router.route(schema, name).table);
   const spellings = new Map(written.map((name) => [foldName(name), name]));
+  // The target's names do not lead back to a table that a route renames, or puts into another schema.
+  const copied = isDuringCopy
+    ? tables.seenIn(schema).names.filter((name) => tables.isWanted(schema, name) && tables.current(schema, name) !== null)
+    : [];
+  const copiedTo = Map.groupBy(copied, (name) => tableName(router.route(schema, name)));
   // Filters know tables by their names in the source.
   const dropped = rows.flatMap(([name]) => {
     const listed = textOf(name ?? "");
     const there = { schema: router.routeSchema(schema), table: spellings.get(foldName(listed)) ?? listed };
-    const { names, isComplete } = router.sourcesOf(schema, there);
+    const known = copiedTo.get(tableName(there));
+    const { names, isComplete } = known === undefined ? router.sourcesOf(schema, there) : { names: known, isComplete: true };
     if (!names.every(isDropped)) return [];
     if (isComplete || !eventFilter.dependsOnTable(schema, eventTypes)) return [names];
     const problem = `a filter may protect some of the tables that are routed to ${quoteTable(there.schema, there.table)}`;
@@ -54,7 +61,7 @@ export async function dropSchemaPartly(
     await refuseSharedSchema(options, schema, event, signal);
     return null;
   }
-  const gone = dropped.flat().map((name) => ({ schema, name }));
+  const gone = [...new Set([...dropped.flat(), ...copied.filter(isDropped)])].map((name) => ({ schema, name }));
   await refuseSharedRemoval(options, "drop", gone, event, signal);
   const drop: DdlStatement = { kind: "dropTables", tables: gone, ifExists: true };
   return gone.length === 0 ? nothingDone : await rebuilt.run([drop], { ...event, foreignKeyChecks: false }, signal);
