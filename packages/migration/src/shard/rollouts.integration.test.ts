@@ -223,7 +223,26 @@ describe.each(["optimistic", "pessimistic"] as const)("%s", (shardMode) => {
     const meta = { binlogName: end?.["File"] ?? "", binlogPos: Number(end?.["Position"]), binlogGtid: "" };
     const config = testSubtask(source, target, { ...merging, shardMode, meta });
     await expectSources(world, config, [config.sourceId], never);
-    expect(await doubtsOf(config)).toMatchObject([{ code: 36173, detail: expect.stringContaining("`s`.`quiet`") }]);
+    expect(await doubtsOf(config)).toMatchObject([
+      { code: 36173, detail: expect.stringMatching(/`s`.`quiet`.* never seen/) },
+      { code: 36173, detail: expect.stringMatching(/`s`.`t`.* rows of any shard/) },
+    ]);
+  });
+
+  test.each([
+    ["DROP TABLE s2.t_2", 36149],
+    ["CREATE DATABASE away; RENAME TABLE s2.t_2 TO away.t; DROP DATABASE away", 36149],
+    ["DROP DATABASE s2", 36173],
+  ])("an incremental task that starts before %s warns that the shard's rows stay", async (history, code) => {
+    await rollOut("CREATE TABLE t_# (id INT PRIMARY KEY)", "DO 0");
+    await target.sql("DROP DATABASE dm_meta; DROP TABLE s.t_2; RENAME TABLE s.t_1 TO s.t");
+    const [end] = await source.sql("SHOW MASTER STATUS");
+    await source.sql(history);
+    const meta = { binlogName: end?.["File"] ?? "", binlogPos: Number(end?.["Position"]), binlogGtid: "" };
+    const routes = [{ schemaPattern: "s?", tablePattern: "t_*", targetSchema: "s", targetTable: "t", ...extracts }];
+    const config = testSubtask(source, target, { ...merging, routes, shardMode, meta });
+    await expectSources(world, config, [config.sourceId], never);
+    expect(await doubtsOf(config)).toMatchObject([{ code, detail: expect.stringContaining("`s`.`t`") }]);
   });
 
   const partitioned = (name: string, bound: string) => `CREATE TABLE ${name} (id INT PRIMARY KEY) PARTITION BY RANGE (id) ${ranges(bound)}`;

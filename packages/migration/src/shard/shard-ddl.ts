@@ -211,7 +211,7 @@ export class ShardDdl {
     const isSkipped = turn.isSkipped || statements.some((statement) => this.#isFiltered(statement));
     const outcomes: DdlOutcome[] = [];
     if (!isSkipped && shards.holds.standing(null, this.#logged.place) === "due")
-      await warnOfUnseenTables(this.#options, schema, this.#logged.signal);
+      await warnOfUnseenTables(this.#options, schema, this.#logged.place, this.#logged.signal);
     for (const table of shards.membersIn(schema)) {
       const part = dropPart(table);
       if (await this.#isDue(part, turn)) outcomes.push(await this.#tablePart(part, { ...turn, isSkipped, isWhole: false }));
@@ -437,10 +437,10 @@ export class ShardDdl {
   }
 
   async #remove(part: TablePart, turn: Turn): Promise<DdlOutcome> {
-    const { tracker, shards, definitions } = this.#options;
+    const { tables, tracker, shards, definitions } = this.#options;
     const kind = part.kind === "truncate" ? "truncate" : "drop";
     const before = kind === "drop" ? tracker.table(part.table.schema, part.table.table) : undefined;
-    const isMember = shards.member(part.table) !== undefined;
+    const mayHaveRows = shards.member(part.table) !== undefined || shards.mayLackMembers(tables, part.table.schema, this.#logged.place);
     const isSkipped = turn.isSkipped || part.statements.some((statement) => this.#isFiltered(statement));
     const request: Request = { kind, sql: `${kind.toUpperCase()} TABLE ${tableName(part.table)}` };
     return await this.#ask(
@@ -450,7 +450,7 @@ export class ShardDdl {
       {
         track: () => {
           const names = [tableName(part.table), tableName(shards.targetOf(part.table))] as const;
-          if (isMember && !isSkipped) definitions.warn(`${names[0]} left`, () => dmErrors.shardLeft([...names]));
+          if (mayHaveRows && !isSkipped) definitions.warn(`${names[0]} left`, () => dmErrors.shardLeft([...names]));
           return before === undefined ? nothingDone : this.#keep({ kind: "tableDropped", before });
         },
       },

@@ -39,6 +39,8 @@ export interface SourceShardsOptions {
   /** The stream starts at a time, so what earlier runs have left says nothing. */
   readonly isAnew: boolean;
   readonly checkpoint: Position;
+  /** Where the source's binlog ended when this run began. */
+  readonly sourceEnd: Position;
 }
 
 const heldPollMs = 100;
@@ -121,6 +123,12 @@ export class SourceShards {
 
   member(table: TableRef): Member | undefined {
     return this.#members.get(refKey(this.targetOf(table)))?.get(refKey(table));
+  }
+
+  /** Without a copy the shards are those that the source has when the task starts, so an earlier statement may have removed others. */
+  mayLackMembers(tables: Tables, schema: string, event: EventPlace): boolean {
+    const { order, sourceEnd } = this.#options;
+    return !tables.seenIn(schema).isComplete && order.isCovered(event, sourceEnd);
   }
 
   membersIn(schema: string): TableRef[] {

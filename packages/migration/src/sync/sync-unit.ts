@@ -261,7 +261,7 @@ class Syncer implements SyncUnit {
 
   /** Returns true if the stream has to start again from its checkpoint: for released shards, for new plans, or on another server. */
   async #run(startOptions: StartOptions, signal: AbortSignal): Promise<boolean> {
-    const { world, worker, copy, gate = (stream) => stream } = this.#options;
+    const { world, worker, copy, subtasks, gate = (stream) => stream } = this.#options;
     const config = this.#config;
     const { syncer, caseSensitive } = config;
     const log = this.#log;
@@ -380,7 +380,7 @@ class Syncer implements SyncUnit {
     if (goesBack) await refuseReplayedAlters(pending, former, filter, signal);
     const operators = this.#operators;
     const shards = await openSourceShards(
-      { world, config, flavor, target, order, router, online, operators, isAnew, checkpoint: start, subtasks: this.#options.subtasks },
+      { world, config, flavor, target, order, router, online, operators, isAnew, checkpoint: start, sourceEnd: master, subtasks },
       signal,
     );
     const targets = new TargetDefinitions({ target, foldName });
@@ -459,10 +459,7 @@ class Syncer implements SyncUnit {
         shadowRows,
         operators,
         shards,
-        taskTables: async (asking) => [
-          ...(await readTaskTables(world, config, this.#options.subtasks, asking)),
-          ...formerShards(config, removed),
-        ],
+        taskTables: async (asking) => [...(await readTaskTables(world, config, subtasks, asking)), ...formerShards(config, removed)],
         spellOut: config.collationCompatible === "strict" || differInDefaults(defaults, targetDefaults),
         sourceVersion: defaults.version,
         lowerCaseTableNames: defaults.lowerCaseTableNames,
@@ -519,7 +516,7 @@ class Syncer implements SyncUnit {
     const hasApplied = (end: Position) => order.reaches(this.applied ?? start, end);
     const filterRisks = createFilterRisks({ ...config, where: whereOf(config) }, (schema, table) => tables.isWanted(schema, table));
     const tracked = (schema: string, table: string) => (shards?.holds.isEmpty === false ? null : tables.current(schema, table));
-    const { subtasks, pace } = this.#options;
+    const { pace } = this.#options;
     const sharesSchemas = async () => shards !== null && (await subtasks?.())?.length !== 1;
     const names = { foldName, router, formerCollations: config.formerCollations };
     const replication = { ...names, tracked, target, filter, tables, filterRisks, hasApplied, sharesSchemas };
