@@ -24,6 +24,7 @@ import { dmErrors } from "../errors.ts";
 import { bytesOf, textLiteral, textOf } from "../target/core/meta-tables.ts";
 import { shownTable, tableText } from "../target/core/shown-table.ts";
 import { isMissingTable, isWithoutBinlog } from "../target/target-errors.ts";
+import { withoutNextNumber } from "./core/counter-text.ts";
 import type { TableKind } from "./core/row-rules.ts";
 import { preparedToCommit, whenCommitted } from "./prepared-transactions.ts";
 
@@ -215,11 +216,6 @@ export interface SourceDefinition {
   readonly create: string;
 }
 
-/** The number that the next row gets, as SHOW CREATE TABLE says it. */
-export function nextNumberOf(create: string): bigint {
-  return BigInt(/ AUTO_INCREMENT=(\d+)/.exec(create.slice(create.lastIndexOf("\n)")))?.[1] ?? 0);
-}
-
 /** Null when the table is not there. */
 export async function readDefinition(
   connection: Connection,
@@ -237,7 +233,7 @@ export async function readDefinition(
       const sql = `SET STATEMENT sql_mode = 'IGNORE_BAD_TABLE_OPTIONS' FOR SHOW CREATE TABLE ${sourceTable(schema, table)}`;
       create = shownTable((await connection.query(sql, signal)).rows[0]?.[1] ?? "");
     }
-    return { definition, text: text.replaceAll(/ AUTO_INCREMENT=\d+/g, ""), create };
+    return { definition, text: withoutNextNumber(text), create };
   } catch (error) {
     if (isMissingTable(error)) return null;
     if (error instanceof MysqlServerError && unreadable.has(error.errno)) {

@@ -37,13 +37,14 @@ import { takeTurn } from "../target/take-turn.ts";
 import type { Target } from "../target/target.ts";
 import { duplicateIn, isMissingTable, refusalIn } from "../target/target-errors.ts";
 import { type CopyColumns, copyColumns } from "./core/columns.ts";
+import { nextNumberOf } from "./core/counter-text.ts";
 import { createText, type ExactDefaults } from "./core/create-text.ts";
 import { addIndexes, lateIndexes, withoutIndexes } from "./core/late-indexes.ts";
 import { counterAlter } from "./core/own-alter-text.ts";
 import { takesOnlyInserts } from "./core/row-rules.ts";
 import { runOwnAlter } from "./own-alters.ts";
 import type { RowCondition } from "./row-condition.ts";
-import { nextNumberOf, type SourceDefinition, type SourceSchema } from "./source.ts";
+import { type SourceDefinition, type SourceSchema } from "./source.ts";
 
 export interface TargetTablePlace {
   /** Quoted, with its schema. */

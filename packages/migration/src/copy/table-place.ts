@@ -9,6 +9,7 @@ import { asksForOtherTable } from "../next-step.ts";
 import { pastFiltersKey, storeWarning } from "../target/row-warning-store.ts";
 import { refusalIn } from "../target/target-errors.ts";
 import { type CopyRun, type CopyTable, isMerged, move, referenceKey, saveRow, sharing } from "./copy-run.ts";
+import { nextNumberOf } from "./core/counter-text.ts";
 import { lacksTransactions } from "./core/row-rules.ts";
 import { isRead } from "./core/table-state.ts";
 import { mayDoubleRows, warnOfDoubledRows } from "./doubled-rows.ts";
@@ -16,7 +17,7 @@ import { emptiedTables } from "./emptied-tables.ts";
 import { readExactDefaults } from "./exact-defaults.ts";
 import { finishFullText } from "./full-text.ts";
 import { markOutdatedNeighbours, misfitKeyErrors } from "./outdated-neighbours.ts";
-import { listSchemas, nextNumberOf, readSchema, referenceSystems, type SourceDefinition } from "./source.ts";
+import { listSchemas, readSchema, referenceSystems, type SourceDefinition } from "./source.ts";
 import { sourceWork } from "./source-link.ts";
 import {
   createSchema,

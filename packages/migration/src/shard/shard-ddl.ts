@@ -37,7 +37,7 @@ import { onlineStatement } from "../sync/online-store.ts";
 import type { RebuiltDdl } from "../sync/rebuilt-ddl.ts";
 import { refuseOwnValues } from "../sync/refused-alters.ts";
 import type { SchemaCharsets } from "../sync/schema-charsets.ts";
-import { keepingCounter, raiseMergedCounter } from "../sync/table-counters.ts";
+import { keepingCounter, raiseMergedCounter, withoutCounter } from "../sync/table-counters.ts";
 import type { TimeZones } from "../sync/time-zones.ts";
 import { withToolSession } from "../sync/tool-statements.ts";
 import { isCreatedByTool } from "../sync/tool-steps.ts";
@@ -366,7 +366,7 @@ export class ShardDdl {
 
   async #runAlter(part: TablePart, { steps }: Run, turn: Turn, before: TableDefinition, changes: readonly Change[]): Promise<DdlOutcome> {
     if (turn.isWhole) return await this.#plainly(part, turn);
-    const { rebuilt, flavor, tracker, tables } = this.#options;
+    const { rebuilt, flavor, tracker, tables, shards } = this.#options;
     const { signal } = this.#logged;
     for (const statement of part.statements.filter((_, at) => steps[at] === "run")) {
       const outline = outlineStatement(printStatement(statement, { dialect: flavor }), { flavor });
@@ -377,7 +377,8 @@ export class ShardDdl {
       if (steps[at] !== "run") this.#tracked(statement, part.table, turn);
       if (steps[at] === "skip") continue;
       const due = steps[at] === "run" ? statement : asRedefinition(statement, changes[at] as Change);
-      const run = this.#toolEvents.has(statement) ? await keepingCounter(this.#options, due, signal) : due;
+      const mayLower = this.#toolEvents.has(statement) || (await shards.isMerged(part.table));
+      const run = mayLower ? await keepingCounter(this.#options, due, signal) : due;
       outcomes.push(await rebuilt.run([run], this.#eventOf(statement), signal));
     }
     tables.forget();
@@ -537,7 +538,7 @@ export class ShardDdl {
   /** The same text for the same change of any shard. */
   #shown(statement: DdlStatement): string {
     const { shards, target, flavor } = this.#options;
-    const routed = mapTables(withoutMethod(statement), (schema, table) => {
+    const routed = mapTables(withoutCounter(withoutMethod(statement)), (schema, table) => {
       const to = shards.targetOf({ schema, table });
       return { schema: to.schema, name: to.table };
     });

@@ -1,9 +1,10 @@
 /** The target's AUTO_INCREMENT counter does not issue an id that the source has used. */
 import { type DatabaseServer } from "@skein/servers";
 import { afterAll, beforeAll, describe, expect, test } from "vitest";
+import { expectSources } from "../shard/task-locks.ts";
 import { catchUp, check, prepare } from "./testing/history.ts";
 import { startLeanServers } from "./testing/lean-servers.ts";
-import { expectEqual } from "./testing/running-unit.ts";
+import { expectEqual, never, world } from "./testing/running-unit.ts";
 
 const servers = new AsyncDisposableStack();
 let mariadb: DatabaseServer;
@@ -34,6 +35,9 @@ test.each(["mariadb", "mysql"])("a short-lived row advances the counter in %s", 
   for (const server of [mariadb, target]) await server.sql(forEach((t) => `INSERT INTO ${t} (u) VALUES (3)`));
   expect(await expectEqual(mariadb, target, "d")).toBe(2 * endings.length);
 });
+
+const extracts = { extractTable: null, extractSchema: null, extractSource: null };
+const merging = [{ schemaPattern: "d", tablePattern: "t*", targetSchema: "d", targetTable: "t", ...extracts }];
 
 describe.each(["mariadb", "mysql"])("the counter in %s", (family) => {
   const target = () => (family === "mysql" ? mysql : other);
@@ -100,19 +104,27 @@ describe.each(["mariadb", "mysql"])("the counter in %s", (family) => {
       copied: `CREATE TABLE t ${columns}`,
       logged: `INSERT t VALUES (50); DELETE FROM t; CREATE TABLE t2 ${columns} ${asked}`,
     });
-    const routes = [
-      {
-        schemaPattern: "d",
-        tablePattern: "t*",
-        targetSchema: "d",
-        targetTable: "t",
-        extractTable: null,
-        extractSchema: null,
-        extractSource: null,
-      },
-    ];
-    await catchUp({ ...config, shardMode, routes });
+    await catchUp({ ...config, shardMode, routes: merging });
     await target().sql("INSERT d.t VALUES ()");
     expect(await target().sql("SELECT id FROM d.t")).toEqual([{ id }]);
+  });
+
+  describe.each(["", "pessimistic", "optimistic"] as const)("of a merged table, with shard-mode '%s',", (shardMode) => {
+    test.each([
+      ["AUTO_INCREMENT = 1#", "51"],
+      ["COMMENT 'x' AUTO_INCREMENT = 1#", "51"],
+      ["MODIFY id BIGINT AUTO_INCREMENT, AUTO_INCREMENT = 10#", "102"],
+      ["AUTO_INCREMENT = 10#.0", "102"],
+    ])("is the highest after each shard has run ALTER TABLE %s", async (clause, id) => {
+      const alter = (name: string, number: string) => `ALTER TABLE ${name} ${clause.replace("#", number)}`;
+      const config = await prepare(mariadb, target(), {
+        copied: "CREATE TABLE t (id INT AUTO_INCREMENT PRIMARY KEY)",
+        logged: `CREATE TABLE t2 LIKE t; INSERT t VALUES (50); DELETE FROM t; ${alter("t", "2")}; ${alter("t2", "1")}`,
+      });
+      if (shardMode !== "") await expectSources(world, { ...config, shardMode }, [config.sourceId], never);
+      await catchUp({ ...config, shardMode, routes: merging });
+      await target().sql("INSERT d.t VALUES ()");
+      expect(await target().sql("SELECT id FROM d.t")).toEqual([{ id }]);
+    });
   });
 });

@@ -8,6 +8,7 @@
 
 import { hexDigest } from "@skein/base";
 import { type DdlStatement, type Position, type QueryEvent, quoteTable } from "@skein/mysql";
+import { withoutNextNumber } from "../copy/core/counter-text.ts";
 import { classifyTargetErrno } from "../target/core/classify.ts";
 import { bytesOf, metaTableOptions, textLiteral, textOf } from "../target/core/meta-tables.ts";
 import { type JobWaiter, untilJobsEnd } from "../target/ddl-jobs.ts";
@@ -209,7 +210,7 @@ export class DdlSteps {
     for (const { schema, name } of tables) {
       const text = await this.#firstValue(`SHOW CREATE TABLE ${bytesOf(quoteTable(schema, name))}`, signal);
       // The AUTO_INCREMENT counter can change when a server restarts, and the table's own name is already the key.
-      look[quoteTable(schema, name)] = text?.replace(/ AUTO_INCREMENT=\d+/, "").replace(/^[^(]*/, "") ?? null;
+      look[quoteTable(schema, name)] = text == null ? null : withoutNextNumber(text).replace(/^[^(]*/, "");
     }
     if (exchanged !== undefined && !this.#target.isTiDB) {
       const table = bytesOf(quoteTable(exchanged.schema, exchanged.name));

@@ -54,7 +54,7 @@ import {
 } from "./shared-tables.ts";
 import { isView } from "./source-views.ts";
 import { refuseStrayInstructions } from "./stray-instructions.ts";
-import { startCounter, startCounterIfNew } from "./table-counters.ts";
+import { keepingMergedCounter, startCounter, startCounterIfNew } from "./table-counters.ts";
 import { realRenames } from "./temporary-renames.ts";
 import { TimeZones } from "./time-zones.ts";
 import { isSignedRetreat, ToolRuns } from "./tool-runs.ts";
@@ -325,6 +325,8 @@ export class DdlHandler {
       await refuseAlterOfFilteredRows(this.#options, table, () => logged.tryStatements(), event, signal);
       if (!this.#steps.isRepeat) await warnOfPresentColumns(this.#options, table, logged.tryStatements() ?? [], event, signal);
     }
+    const kept = runs && outline.what === "alter table" ? await keepingMergedCounter(this.#options, logged, signal) : null;
+    if (kept !== null) way = { kind: "rebuilt", why: "it would lower the counter of a merged table" };
     switch (way.kind) {
       case "nothing":
         log.debug("skipping a statement", { why: way.why, sql });
@@ -349,7 +351,7 @@ export class DdlHandler {
           refuseRewrite(sql, modeDifference(event.sql, dialect) ?? encodingDifference(event, dialect));
           await refuseOwnValues(this.#options, outline, names[0], signal);
         }
-        return await this.#rebuilt.run(logged.statements(), event, signal);
+        return await this.#rebuilt.run(kept === null ? logged.statements() : [kept], event, signal);
       case "asWritten":
         if (outline.what === "rename table" && !(await this.#areThere(outline, event, signal)))
           return await this.#rebuilt.run(logged.statements(), event, signal);

@@ -3,7 +3,7 @@ import { seededRandom } from "@skein/base";
 import { type DatabaseServer, startMariadb, startMysql } from "@skein/servers";
 import { seeds } from "@skein/sim";
 import { afterAll, beforeAll, describe, expect, test } from "vitest";
-import { nextNumberOf } from "../copy/source.ts";
+import { nextNumberOf } from "../copy/core/counter-text.ts";
 import { catchUp, prepare } from "./testing/history.ts";
 import { expectEqual, world } from "./testing/running-unit.ts";
 

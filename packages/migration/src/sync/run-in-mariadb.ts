@@ -1,8 +1,8 @@
 /** Runs a translated statement of MySQL, and makes up for what MariaDB does to a table unasked. */
 import { type DdlStatement, quoteTable } from "@skein/mysql";
+import { nextNumberOf } from "../copy/core/counter-text.ts";
 import { counterAlter } from "../copy/core/own-alter-text.ts";
 import { runOwnAlter } from "../copy/own-alters.ts";
-import { nextNumberOf } from "../copy/source.ts";
 import { asInSource } from "../copy/structures.ts";
 import { bytesOf } from "../target/core/meta-tables.ts";
 import type { Target } from "../target/target.ts";

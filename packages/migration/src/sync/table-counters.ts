@@ -1,17 +1,20 @@
 /** Statements whose AUTO_INCREMENT option would not have the effect in the target that it had in the source. */
-import { type DdlStatement, quoteTable } from "@skein/mysql";
-import { nextNumberOf } from "../copy/source.ts";
+import { type AlterChange, type DdlStatement, quoteTable, withDefaultSchema } from "@skein/mysql";
+import { nextNumberOf } from "../copy/core/counter-text.ts";
 import { raiseCounter, readTargetTable } from "../copy/structures.ts";
 import { rowsIfThere } from "../live/servers.ts";
 import type { PlaceName } from "./core/written-statement.ts";
 import type { DdlHandlerOptions } from "./ddl-options.ts";
 import type { LoggedDdl } from "./logged-ddl.ts";
+import { isMerged } from "./shared-tables.ts";
 
-const isCounter = ({ name, value }: { readonly name: string; readonly value: string }) => name === "AUTO_INCREMENT" && /^\d+$/.test(value);
+const isCounter = ({ name, value }: { readonly name: string; readonly value: string }) => name === "AUTO_INCREMENT" && /^\d/.test(value);
+/** Servers ignore a fraction and an exponent. */
+const numberOf = (value: string) => BigInt(/^\d*/.exec(value)?.[0] ?? "");
 
 /**
- * For a tool's statement, with the qualified name of the real table. gh-ost sets the shadow's counter when it begins, and the target runs
- * that at the swap. It would take the counter back below the ids of rows that came and went in between.
+ * Keeps an ALTER, which has a qualified name, from taking the counter back below ids that its author did not know of: those of other shards,
+ * or of rows that came and went while gh-ost worked, since it sets the shadow's counter when it begins.
  */
 export async function keepingCounter(options: DdlHandlerOptions, statement: DdlStatement, signal: AbortSignal): Promise<DdlStatement> {
   const { router, tables, target, beforeExecute } = options;
@@ -21,12 +24,38 @@ export async function keepingCounter(options: DdlHandlerOptions, statement: DdlS
   if (asked === undefined || !tables.isWanted(schema, name)) return statement;
   await beforeExecute();
   const present = nextNumberOf((await readTargetTable(target, router.route(schema, name), signal))?.create ?? "");
-  if (present <= BigInt(asked.value)) return statement;
+  if (present <= numberOf(asked.value)) return statement;
   const raised = { ...asked, value: String(present) };
   const changes = statement.changes.map((change) =>
     change.kind === "options" ? { ...change, options: change.options.map((each) => (each === asked ? raised : each)) } : change,
   );
   return { ...statement, changes };
+}
+
+/** What to run instead of an ALTER that would lower the counter of a merged table. Null for any other. */
+export async function keepingMergedCounter(
+  options: DdlHandlerOptions,
+  logged: LoggedDdl,
+  signal: AbortSignal,
+): Promise<DdlStatement | null> {
+  const written = statementWithCounter(logged);
+  const alter = written && withDefaultSchema(written, logged.event.schema);
+  if (alter?.kind !== "alterTable" || counterIn(alter) === undefined) return null;
+  const { schema = "", name } = alter.table;
+  if (!(await isMerged(options, { schema, name }, logged.event, signal))) return null;
+  const kept = await keepingCounter(options, alter, signal);
+  return kept === alter ? null : kept;
+}
+
+/** Each shard may set a counter of its own in a statement that is otherwise the same for all. */
+export function withoutCounter(statement: DdlStatement): DdlStatement {
+  if (statement.kind !== "alterTable") return statement;
+  const changes = statement.changes.flatMap((change): AlterChange[] => {
+    if (change.kind !== "options") return [change];
+    const options = change.options.filter((option) => !isCounter(option));
+    return options.length === 0 ? [] : [{ ...change, options }];
+  });
+  return changes.length === 0 ? statement : { ...statement, changes };
 }
 
 /** Call after a CREATE TABLE has run, which does nothing to a table that the target already has. */
@@ -56,13 +85,17 @@ interface AskedStart extends PlaceName {
 }
 
 function askedStart(logged: LoggedDdl): AskedStart | null {
-  const [create] = /AUTO_INCREMENT[\s=]+\d/i.test(logged.event.sql) ? (logged.tryStatements() ?? []) : [];
+  const create = statementWithCounter(logged);
   return create?.kind === "createTable" ? startIn(create, logged.event.schema) : null;
+}
+
+function statementWithCounter(logged: LoggedDdl): DdlStatement | undefined {
+  return /AUTO_INCREMENT[\s=]+\d/i.test(logged.event.sql) ? logged.tryStatements()?.[0] : undefined;
 }
 
 function startIn(statement: DdlStatement, defaultSchema: string): AskedStart | null {
   if (statement.kind !== "createTable" && statement.kind !== "alterTable") return null;
-  const start = BigInt(counterIn(statement)?.value ?? 1);
+  const start = numberOf(counterIn(statement)?.value ?? "1");
   return start > 1n ? { schema: statement.table.schema ?? defaultSchema, name: statement.table.name, start } : null;
 }
 

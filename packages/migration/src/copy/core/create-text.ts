@@ -4,6 +4,7 @@
  */
 import { type ColumnDefinition, outlineStatement, quoteIdentifier, quoteText, schemaOfName, type TableDefinition } from "@skein/mysql";
 import { type NameRoutes, type PlaceName, writtenStatement } from "../../sync/core/written-statement.ts";
+import { withoutNextNumber } from "./counter-text.ts";
 
 export interface CreateTextOptions {
   readonly flavor: "mysql" | "mariadb";
@@ -46,7 +47,7 @@ export function createText(text: string, definition: TableDefinition, options: C
     if (hasNoDefault(column)) withoutDefault.push(column.name);
   }
   // ARCHIVE refuses ids below its counter, so let the copied rows advance it.
-  const last = lines.slice(end).map((line) => (line.startsWith(") ENGINE=ARCHIVE ") ? line.replace(/ AUTO_INCREMENT=\d+/, "") : line));
+  const last = lines.slice(end).map((line) => (line.startsWith(") ENGINE=ARCHIVE ") ? withoutNextNumber(line) : line));
   const whole = [lines[0], kept.join(",\n"), ...last].join("\n");
   const outline = outlineStatement(whole, { flavor: options.flavor });
   if (outline === null) return null;
