@@ -8,20 +8,21 @@ import type { SourceShards } from "./source-shards.ts";
 
 /** Call before the schema's known tables are dropped. The others stay, since a source that is not started may own them. */
 export async function warnOfUnseenTables(
-  { shards, target, router, tables, taskTables, definitions }: DdlHandlerOptions & { readonly shards: SourceShards },
+  { shards, target, router, tables, taskTables, foldName, definitions }: DdlHandlerOptions & { readonly shards: SourceShards },
   schema: string,
   event: EventPlace,
   signal: AbortSignal,
 ): Promise<void> {
-  const known = new Set(shards.membersIn(schema).map((table) => tableName(shards.targetOf(table))));
+  const listed = (table: TableRef) => foldName(tableName(table));
+  const known = new Set(shards.membersIn(schema).map((table) => listed(shards.targetOf(table))));
   const isOwnName = (there: TableRef) =>
-    tables.isWanted(schema, there.table) && tableName(router.route(schema, there.table)) === tableName(there);
+    tables.isWanted(schema, there.table) && listed(router.route(schema, there.table)) === listed(there);
   const mayLackMembers = shards.mayLackMembers(tables, schema, event);
   const unseen = (await listTables(target, signal))
-    .filter((there) => isOwnName(there) || (mayLackMembers && router.mayFill(schema, there)))
-    .map(tableName)
+    .filter((there) => isOwnName(there) || (mayLackMembers && router.mayFill(schema, there, foldName)))
+    .map(listed)
     .filter((name) => !known.has(name));
-  const used = new Set(unseen.length === 0 ? [] : (await taskTables(signal)).map(({ route }) => tableName(route)));
+  const used = new Set(unseen.length === 0 ? [] : (await taskTables(signal)).map(({ route }) => listed(route)));
   for (const name of unseen) {
     if (used.has(name) && !mayLackMembers) continue;
     const kept = used.has(name)

@@ -21,7 +21,8 @@ export async function dropSchemaPartly(
 ): Promise<DdlOutcome | null> {
   const { router, tables, target, eventFilter, foldName } = options;
   const isDuringCopy = tables.isDuringCopy(event.end);
-  if (!isDuringCopy || router.routeSchema(schema) === target.metaSchema) await refuseSharedSchema(options, schema, event, signal);
+  if (!isDuringCopy || foldName(router.routeSchema(schema)) === foldName(target.metaSchema))
+    await refuseSharedSchema(options, schema, event, signal);
   const { rows } = await target.query(
     `SELECT TABLE_NAME FROM information_schema.TABLES WHERE TABLE_SCHEMA = ${textLiteral(router.routeSchema(schema))}`,
     signal,

@@ -517,3 +517,23 @@ test.each(["", "pessimistic"] as const)("two sources' spellings of one table are
   await source.sql("TRUNCATE d.Orders");
   expect(await running.ended).toMatchObject({ error: { code: 36140 } });
 });
+
+test("DROP DATABASE finds the tables of routes with capitals in a target that lists them in lower case", async () => {
+  await using folding = await startMariadb(world, { settings: { "lower-case-table-names": "1" } });
+  const tableRoute = { ...plain, schemaPattern: "?", tablePattern: "t*", targetSchema: "Shop", targetTable: "Orders" };
+  const schemaRoute = { ...plain, schemaPattern: "?", targetSchema: "Shop", tablePattern: "" };
+  const dropping = async (change: Partial<SubtaskConfig>) => {
+    await source.sql("DROP DATABASE IF EXISTS e; CREATE DATABASE e; CREATE TABLE e.t (id INT PRIMARY KEY)");
+    await folding.sql("DROP DATABASE IF EXISTS e; DROP DATABASE IF EXISTS shop");
+    const config = await prepare(source, folding, { copied: "CREATE TABLE t (id INT PRIMARY KEY)", logged: "DROP DATABASE e" });
+    await folding.sql("DROP DATABASE e; CREATE DATABASE shop; CREATE TABLE shop.orders LIKE d.t; CREATE TABLE shop.t LIKE d.t");
+    return { ...config, ...change };
+  };
+  await expect(catchUp(await dropping({ routes: [tableRoute] }))).rejects.toThrow("it would leave its rows in `shop`.`orders`");
+  await expect(catchUp(await dropping({ routes: [schemaRoute] }))).rejects.toThrow("it would drop Shop, where");
+  const sharded = await dropping({ routes: [tableRoute], shardMode: "optimistic" });
+  await expectSources(world, sharded, [sharded.sourceId], never);
+  expect(await doubtsOf(sharded)).toContainEqual(
+    expect.objectContaining({ code: 36173, detail: expect.stringMatching(/`shop`.`orders`.* rows of any shard/) }),
+  );
+});

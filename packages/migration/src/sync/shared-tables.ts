@@ -207,28 +207,29 @@ export async function refuseSharedSchema(
   event: QueryEvent,
   signal: AbortSignal,
 ): Promise<void> {
-  const { taskTables, tables, router, target, beforeExecute } = options;
+  const { taskTables, tables, router, target, foldName, beforeExecute } = options;
   const others = (await taskTables(signal)).filter((each) => !each.isOwnSource || each.schema !== schema);
   const dropped = router.routeSchema(schema);
+  const isDropped = (name: string) => foldName(name) === foldName(dropped);
   // Not by table: the source may be ahead, and have other names by now.
-  const sharer = others.find(({ route }) => route.schema === dropped);
+  const sharer = others.find(({ route }) => isDropped(route.schema));
   const advice = `remove the data of ${schema} there by hand or leave it, and use \`binlog skip\`. Do not drop a table that other shards share`;
   await beforeExecute();
   const present = await listTables(target, signal);
   // An incremental task has not seen the tables without changes, which may go by the target's names.
   const own = [...present.map(({ table }) => table), ...tables.seenIn(schema).names].map((table) => router.route(schema, table));
-  const routes = Map.groupBy(own, tableName);
+  const routes = Map.groupBy(own, (route) => foldName(tableName(route)));
   for (const there of present) {
     const name = tableName(there);
     let problem: string | null = null;
-    if (there.schema !== dropped) problem = router.mayFill(schema, there) ? `it would leave its rows in ${name}` : null;
-    else if (dropped === target.metaSchema) problem = `it would drop ${dropped}, which holds the checkpoints`;
+    if (!isDropped(there.schema)) problem = router.mayFill(schema, there, foldName) ? `it would leave its rows in ${name}` : null;
+    else if (isDropped(target.metaSchema)) problem = `it would drop ${dropped}, which holds the checkpoints`;
     else if (sharer !== undefined) problem = `it would drop ${dropped}, where ${shardName(sharer)} goes too`;
     else if (!tables.isWanted(schema, there.table)) problem = `it would also drop ${name}, which the task does not migrate`;
-    else if (await hasOtherExtracts(target, routes.get(name) ?? [], signal)) problem = `it would drop others' rows with ${name}`;
+    else if (await hasOtherExtracts(target, routes.get(foldName(name)) ?? [], signal)) problem = `it would drop others' rows with ${name}`;
     if (problem === null) continue;
     throw dmErrors.ddlJob([excerpt(event.sql)], new Error(`in the target, ${problem}; ${advice}`));
   }
-  const lost = present.filter((there) => there.schema === dropped && there.kind === "table");
+  const lost = present.filter((there) => isDropped(there.schema) && there.kind === "table");
   await refuseDropOfStrangers(options, schema, lost, event, signal);
 }

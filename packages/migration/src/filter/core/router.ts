@@ -30,8 +30,8 @@ export interface Router {
   routeSchema(schema: string): string;
   /** Every schema of the target that a table of this one can go to. */
   schemasOf(schema: string): string[];
-  /** Whether a table rule can send a table of this schema to `target`. */
-  mayFill(schema: string, target: Pick<Route, "schema" | "table">): boolean;
+  /** Whether a table rule can send a table of this schema to `target`. `fold` spells a name as the target lists it. */
+  mayFill(schema: string, target: Pick<Route, "schema" | "table">, fold?: (name: string) => string): boolean;
   /** The names in this schema that can end up as `target`. Those that a rule renames by a pattern cannot be listed. */
   sourcesOf(schema: string, target: Pick<Route, "schema" | "table">): { readonly names: readonly string[]; readonly isComplete: boolean };
 }
@@ -81,11 +81,11 @@ export function createRouter(rules: readonly RouteRule[], options: { readonly ca
     ruleOf: (schema, table) => ruleOf(schema, table)?.given ?? null,
     routeSchema,
     schemasOf: (schema) => [routeSchema(schema), ...tableRulesOf(schema).map((rule) => rule.targetSchema || schema)],
-    mayFill: (schema, target) =>
+    mayFill: (schema, target, fold = (name) => name) =>
       tableRulesOf(schema).some(
         (rule) =>
-          (rule.targetSchema || schema) === target.schema &&
-          (rule.targetTable === "" ? rule.table?.matches(target.table) === true : rule.targetTable === target.table),
+          fold(rule.targetSchema || schema) === fold(target.schema) &&
+          (rule.targetTable === "" ? rule.table?.matches(target.table) === true : fold(rule.targetTable) === fold(target.table)),
       ),
     sourcesOf: (schema, target) => {
       const patterns = tableRulesOf(schema)
