@@ -1,10 +1,10 @@
 /** The target's AUTO_INCREMENT counter does not issue an id that the source has used. */
 import { type DatabaseServer } from "@skein/servers";
-import { afterAll, beforeAll, describe, expect, test } from "vitest";
+import { afterAll, beforeAll, describe, expect, onTestFinished, test } from "vitest";
 import { expectSources } from "../shard/task-locks.ts";
 import { catchUp, check, prepare } from "./testing/history.ts";
 import { startLeanServers } from "./testing/lean-servers.ts";
-import { expectEqual, never, world } from "./testing/running-unit.ts";
+import { expectEqual, never, start, synced, world } from "./testing/running-unit.ts";
 
 const servers = new AsyncDisposableStack();
 let mariadb: DatabaseServer;
@@ -122,7 +122,11 @@ describe.each(["mariadb", "mysql"])("the counter in %s", (family) => {
         logged: `CREATE TABLE t2 LIKE t; INSERT t VALUES (50); DELETE FROM t; ${alter("t", "2")}; ${alter("t2", "1")}`,
       });
       if (shardMode !== "") await expectSources(world, { ...config, shardMode }, [config.sourceId], never);
-      await catchUp({ ...config, shardMode, routes: merging });
+      const running = start({ ...config, shardMode, routes: merging }, "w1", world);
+      onTestFinished(running.kill);
+      await synced(running, config);
+      // Other tables pass a shard that waits, and it raises the counter only once it is released.
+      await expect.poll(() => running.unit.status(), { timeout: 60_000 }).toMatchObject({ sync: { blocker: null, synced: true } });
       await target().sql("INSERT d.t VALUES ()");
       expect(await target().sql("SELECT id FROM d.t")).toEqual([{ id }]);
     });
