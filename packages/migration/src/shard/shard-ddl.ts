@@ -339,7 +339,7 @@ export class ShardDdl {
     const outcome = await this.#ask(part, request, turn, {
       track: () => this.#keep({ kind: "tableAltered", table: after, before }),
       run: (run, isMerged) =>
-        this.#runAlter(part, run, { ...turn, isWhole: turn.isWhole && (!isMerged || this.#isUniform(run)) }, before, changes),
+        this.#runAlter(part, run, { ...turn, isWhole: turn.isWhole && (!isMerged || this.#isUniform(run)) }, { before, changes, isMerged }),
     });
     // A shard that waits may get another statement from the operator.
     if (shards.holds.standing(shards.holdKey(part.table), this.#logged.place) === "held") return outcome;
@@ -364,9 +364,14 @@ export class ShardDdl {
     return this.#options.shards.isPessimistic && steps.every((step) => step === "run");
   }
 
-  async #runAlter(part: TablePart, { steps }: Run, turn: Turn, before: TableDefinition, changes: readonly Change[]): Promise<DdlOutcome> {
+  async #runAlter(
+    part: TablePart,
+    { steps }: Run,
+    turn: Turn,
+    { before, changes, isMerged }: { readonly before: TableDefinition; readonly changes: readonly Change[]; readonly isMerged: boolean },
+  ): Promise<DdlOutcome> {
     if (turn.isWhole) return await this.#plainly(part, turn);
-    const { rebuilt, flavor, tracker, tables, shards } = this.#options;
+    const { rebuilt, flavor, tracker, tables } = this.#options;
     const { signal } = this.#logged;
     for (const statement of part.statements.filter((_, at) => steps[at] === "run")) {
       const outline = outlineStatement(printStatement(statement, { dialect: flavor }), { flavor });
@@ -377,8 +382,7 @@ export class ShardDdl {
       if (steps[at] !== "run") this.#tracked(statement, part.table, turn);
       if (steps[at] === "skip") continue;
       const due = steps[at] === "run" ? statement : asRedefinition(statement, changes[at] as Change);
-      const mayLower = this.#toolEvents.has(statement) || (await shards.isMerged(part.table));
-      const run = mayLower ? await keepingCounter(this.#options, due, signal) : due;
+      const run = isMerged || this.#toolEvents.has(statement) ? await keepingCounter(this.#options, due, signal) : due;
       outcomes.push(await rebuilt.run([run], this.#eventOf(statement), signal));
     }
     tables.forget();

@@ -35,13 +35,12 @@ export async function dropSchemaPartly(
     if (decision === "error") throw dmErrors.eventFilter([eventType, table]);
     return decision === "do";
   };
+  const seen = tables.seenIn(schema).names;
   // A target that ignores letter case lists its tables in lower case.
-  const written = tables.seenIn(schema).names.map((name) => router.route(schema, name).table);
+  const written = seen.map((name) => router.route(schema, name).table);
   const spellings = new Map(written.map((name) => [foldName(name), name]));
   // The target's names do not lead back to a table that a route renames, or puts into another schema.
-  const copied = isDuringCopy
-    ? tables.seenIn(schema).names.filter((name) => tables.isWanted(schema, name) && tables.current(schema, name) !== null)
-    : [];
+  const copied = isDuringCopy ? seen.filter((name) => tables.isWanted(schema, name) && tables.current(schema, name) !== null) : [];
   const copiedTo = Map.groupBy(copied, (name) => tableName(router.route(schema, name)));
   // Filters know tables by their names in the source.
   const dropped = rows.flatMap(([name]) => {
