@@ -90,8 +90,8 @@ describe.each(["optimistic", "pessimistic"] as const)("%s", (shardMode) => {
     "MODIFY e ENUM('x', 'y')",
     "MODIFY n INT NULL",
     "ADD KEY k (b)",
-    // A pessimistic lock waits for the new shard, since these leave no trace in types and names.
-    ...(shardMode === "optimistic" ? ["ALTER b SET DEFAULT 4", "MODIFY b INT COMMENT 'x'"] : []),
+    "ALTER b SET DEFAULT 4",
+    "MODIFY b INT COMMENT 'x'",
   ])("%s arrives although a new shard has brought it first", async (clause) => {
     const tables = "CREATE TABLE t (id INT PRIMARY KEY, b INT, e ENUM('x'), n INT NOT NULL)";
     onTestFinished(async () => void (await source.sql("DROP DATABASE IF EXISTS s3; DROP DATABASE x")));
@@ -99,6 +99,19 @@ describe.each(["optimistic", "pessimistic"] as const)("%s", (shardMode) => {
     const create = String((await source.sql("SHOW CREATE TABLE x.t"))[0]?.["Create Table"]);
     const statements = async () => void (await source.sql(`CREATE DATABASE s3; USE s3; ${create}; ${onShards(alters(clause))}`));
     expect(await rollOut(tables, statements)).toEqual([]);
+  });
+
+  test.each([
+    ["b BIGINT", "MODIFY b BIGINT"],
+    ["b SMALLINT", "MODIFY b SMALLINT"],
+    ["b INT DEFAULT 4", "ALTER b SET DEFAULT 4"],
+  ])("a shard that was created with %s may run %s after the others", async (column, clause) => {
+    onTestFinished(async () => void (await source.sql("DROP DATABASE IF EXISTS s3")));
+    const rollout = `${onShards(alters(clause, "ADD c INT"))} USE s3; ${alters(clause, "ADD c INT")}; INSERT t VALUES (3, 3, 3)`;
+    const statements = async () =>
+      void (await source.sql(`CREATE DATABASE s3; CREATE TABLE s3.t (id INT PRIMARY KEY, ${column}); ${rollout}`));
+    expect(await rollOut("CREATE TABLE t (id INT PRIMARY KEY, b INT)", statements)).toEqual([]);
+    expect(await target.sql("SELECT c FROM s.t")).toEqual([{ c: "3" }]);
   });
 
   test("a change of only the display width arrives, since drivers read TINYINT(1) as a boolean", async () => {

@@ -19,7 +19,7 @@ import {
   type Waiting,
 } from "./group.ts";
 import { optimisticVerdict } from "./optimistic.ts";
-import { columnOf, nameOf, type Structure, signatureOf } from "./structure.ts";
+import { columnOf, hasSameColumns, nameOf, type Structure, signatureOf } from "./structure.ts";
 import { type Conflict, remedy, shellWord, type Verdict, waitFor } from "./verdict.ts";
 
 export type Waiter = Member & { readonly waiting: Waiting };
@@ -117,6 +117,7 @@ function jointVerdict(group: Group, member: Waiter, request: AlterRequest, rules
   if (outdated !== null) return waitFor([], conflictWith("the target", [outdated.statement.text]));
   const awaited = awaitedBy(group, request);
   if (awaited.length === 0) return jointRun(request);
+  if (hasRunWithout(group, request)) return pass;
   // The statement that came first stands, also for a shard that an operator has since given it.
   const turn = group.members
     .filter(sameAs(request))
@@ -138,12 +139,23 @@ export function sameAs(request: Request): (member: Member) => boolean {
     waiting !== undefined && waiting.ruling !== "skip" && (waiting.request === request || textOf(waiting.request) === text);
 }
 
-/** It was copied or created after the statement, so it will never meet it. After a rename, its rows would be in another column. */
-export function isAhead(group: Group, member: Member, { before, after, changes }: AlterRequest): boolean {
+/** It was copied or created after the statement, so it need never meet it. After a rename, its rows would be in another column. */
+export function isAhead(group: Group, member: Member, request: AlterRequest): boolean {
+  const { before, after, changes } = request;
   if (member.isGuess === true || member.version < group.version) return false;
   if (changes.some(({ effect }) => effect.kind === "together" && effect.reason === "rename")) return false;
-  return signatureOf(member.structure) === signatureOf(after) && signatureOf(before) !== signatureOf(after);
+  if (signatureOf(member.structure) !== signatureOf(after)) return false;
+  if (signatureOf(before) !== signatureOf(after)) return true;
+  // Defaults and comments are not in the signature.
+  return keepsValues(request) && hasSameColumns(member.structure, after) && !hasSameColumns(before, after);
 }
+
+/** A shard that counted as ahead runs the statement all the same, to no effect. The others will not come to it again. */
+function hasRunWithout({ history }: Group, request: AlterRequest): boolean {
+  return keepsValues(request) && hasSameColumns(request.before, request.after) && history.some(({ text }) => text === textOf(request));
+}
+
+const keepsValues = (request: AlterRequest): boolean => changesOf(request).every(({ effect }) => effect.kind === "widenColumn");
 
 /** Shards that wait at another ALTER, so that neither can reach the other's. */
 export function rivalsOf(group: Group, member: Waiter): Waiter[] {

@@ -88,12 +88,25 @@ export function fillsAlike(one: ColumnDefinition, other: ColumnDefinition): bool
 }
 
 /** Strict, since a statement that runs again does no harm. */
-export function isSameColumn(one: ColumnDefinition, other: ColumnDefinition): boolean {
-  const formOf = (column: ColumnDefinition) => {
+export const isSameColumn = (one: ColumnDefinition, other: ColumnDefinition): boolean => columnForm(one) === columnForm(other);
+
+/** By `isSameColumn`, and in the same order. */
+export function hasSameColumns({ columns }: Structure, other: Structure): boolean {
+  return columns.length === other.columns.length && columns.every((column, at) => isSameColumn(column, other.columns[at] ?? column));
+}
+
+/** Each of a thousand shards is compared with all others, and equal ones share their columns. */
+const columnForms = new WeakMap<ColumnDefinition, string>();
+
+function columnForm(column: ColumnDefinition): string {
+  let form = columnForms.get(column);
+  if (form === undefined) {
     const { name, type, comment, invisible, attributes = [] } = column;
-    return JSON.stringify([name, typeText(column), type.length, type.zerofill === true, comment, invisible === true, attributes]);
-  };
-  return formOf(one) === formOf(other) && defaultText(one) === defaultText(other);
+    const typeForm = [typeText(column), type.length, type.zerofill === true];
+    form = JSON.stringify([name, typeForm, defaultText(column), comment, invisible === true, attributes]);
+    columnForms.set(column, form);
+  }
+  return form;
 }
 
 /** MySQL quotes numbers and MariaDB does not; they also spell the current time differently. */
