@@ -3,7 +3,7 @@ import { nodeWorld, seededRandom } from "@skein/base";
 import { type DatabaseServer, startMariadb } from "@skein/servers";
 import { repeatCommand, seeds } from "@skein/sim";
 import { describe, expect, onTestFinished, test } from "vitest";
-import type { SubtaskConfig } from "../config/subtask-config.ts";
+import { emptyTableFilter, type SubtaskConfig } from "../config/subtask-config.ts";
 import { mariadb10, mariadb11, mysql8, mysql9, useFourServers } from "../sync/testing/four-servers.ts";
 import { catchUp, prepare } from "../sync/testing/history.ts";
 import { comparedWarnings, expectEqual, never, start, synced, world } from "../sync/testing/running-unit.ts";
@@ -182,6 +182,18 @@ describe.each([
     const { replicate } = await copyWith(pair(), "DROP DATABASE d");
     await replicate();
     expect(await pair()[1].sql("SHOW DATABASES LIKE 'd'")).toEqual([]);
+  });
+
+  test.each([
+    "RENAME TABLE staged TO n; INSERT n VALUES (3)",
+    "RENAME TABLE u TO retired, staged TO u; DROP TABLE retired; INSERT u VALUES (3)",
+    "RENAME TABLE u TO retired; CREATE TABLE u LIKE retired; DROP TABLE retired, staged; INSERT u VALUES (3)",
+  ])("may come from a name that is not migrated: %s", async (during) => {
+    const ignoreTables = ["staged", "retired"].map((table) => ({ schema: "d", table }));
+    const staged = "CREATE TABLE staged LIKE u; INSERT staged VALUES (2)";
+    const { replicate } = await copyWith(pair(), during, { blockAllowList: { ...emptyTableFilter, ignoreTables } }, "DO 0", staged);
+    await replicate();
+    expect(await expectEqual(pair()[0], pair()[1], "d")).toBeGreaterThan(0);
   });
 
   test.each(["n", "_u_new"])("is copied again if %s replaces it by hand", async (name) => {

@@ -269,7 +269,7 @@ class CopyUnit implements Unit {
       for (const table of this.#tables) if (table.outdated === table.row.definition) await copyAgain(run, table, signal);
       if (end !== null && config.mode !== "full") {
         const since = { begin: this.#begin ?? end, movesBefore: this.#movesBeforeBegin };
-        await parkReplacedTables(run, { connection: await control.get(), ...since, filter }, signal);
+        await parkReplacedTables(run, { connection: await control.get(), ...since }, signal);
       }
       const snapshots = await planSnapshots(run, await control.get(), asked.consistency, signal);
       if (end !== null && this.#tables.every(({ state }) => state.kind === "finished")) {

@@ -8,7 +8,6 @@ import { endpointOf } from "../endpoint.ts";
 import { isServerFault } from "../errors.ts";
 import { createEventFilter } from "../filter/core/event-filter.ts";
 import { createOnlineTables, type OnlineTables } from "../filter/core/online-ddl.ts";
-import type { TableFilter } from "../filter/core/table-filter.ts";
 import { orderSince } from "../sync/core/log-order.ts";
 import { type LoggingServer, outlineEvent } from "../sync/core/logged-statement.ts";
 import { renamesOf } from "../sync/core/rename-evidence.ts";
@@ -27,7 +26,6 @@ interface CopiedSource {
   readonly begin: Position;
   /** From `countMoves` before `begin`, or null if that is unknown. */
   readonly movesBefore: string | null;
-  readonly filter: TableFilter;
 }
 
 /** Parks the finished tables that were replaced since `begin`. Every table is parked or finished before. */
@@ -37,7 +35,6 @@ export async function parkReplacedTables(run: CopyRun, source: CopiedSource, sig
   const eventFilter = createEventFilter(config.filters, config);
   try {
     for await (const { from, to, isCopiedBefore, sql, isLike } of loggedReplacements(run, source, signal)) {
-      if (!source.filter.tableAllowed(from.schema, from.name)) continue;
       // A filter that keeps the table from being renamed is to keep its rows. Replication stops at the statement.
       if (eventFilter.decide({ schema: to.schema, table: to.name, eventType: "rename table", sql }) !== "do") continue;
       if (isLike && eventFilter.hasRulesFor(to.schema, to.name)) continue;

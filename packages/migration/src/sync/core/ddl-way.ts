@@ -37,8 +37,8 @@ export function ddlWay(outline: StatementOutline, facts: WayFacts): DdlWay {
   if (names.length > 0) {
     const unwanted = names.filter((name) => !isWanted(name));
     if (unwanted.length === names.length) return { kind: "nothing", why: "its tables are not migrated" };
+    if (names.filter(isWanted).every(isCopied)) return { kind: "nothing", why: "the copy began after it" };
     if (unwanted.length > 0) return acrossTheBorder(outline, facts);
-    if (names.every(isCopied)) return { kind: "nothing", why: "the copy began after it" };
     const late = names.find(facts.mayBeCopied);
     if (late !== undefined && outline.names.some(({ role }) => role === "exchanged"))
       return { kind: "refuse", why: `${late.schema}.${late.name} exchanged rows with another table before its copy had ended` };
@@ -55,7 +55,7 @@ export function ddlWay(outline: StatementOutline, facts: WayFacts): DdlWay {
   return { kind: "asWritten" };
 }
 
-function acrossTheBorder(outline: StatementOutline, { names, isWanted, defaultSchema }: WayFacts): DdlWay {
+function acrossTheBorder(outline: StatementOutline, { names, isWanted, isCopied, defaultSchema }: WayFacts): DdlWay {
   const shown = ({ schema, name }: PlaceName) => `${schema}.${name}`;
   if (outline.what === "drop table" || outline.what === "drop sequence")
     return { kind: "rebuilt", why: "some of its tables are not migrated" };
@@ -69,7 +69,7 @@ function acrossTheBorder(outline: StatementOutline, { names, isWanted, defaultSc
   for (let at = 0; at + 1 < renamed.length; at += 2) {
     const [from, to] = [renamed[at] as PlaceName, renamed[at + 1] as PlaceName];
     if (isWanted(from) && !isWanted(to)) leaving.push(from);
-    if (!isWanted(from) && isWanted(to)) {
+    if (!isWanted(from) && isWanted(to) && !isCopied(to)) {
       return { kind: "refuse", why: `${shown(to)} was ${shown(from)}, which is not migrated: its rows are not in the target` };
     }
   }
