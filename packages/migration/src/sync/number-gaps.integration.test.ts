@@ -1,5 +1,5 @@
 import { type DatabaseServer, startMariadb, startMysql } from "@skein/servers";
-import { afterAll, beforeAll, expect, test } from "vitest";
+import { afterAll, beforeAll, describe, expect, test } from "vitest";
 import { catchUp, check, prepare } from "./testing/history.ts";
 import { expectEqual, world } from "./testing/running-unit.ts";
 
@@ -32,3 +32,16 @@ test("a large table without a key is numbered in MySQL as it was in MariaDB", ()
     copied: "CREATE TABLE t (a INT, b CHAR(100)); INSERT t SELECT seq, MD5(seq) FROM seq_1_to_60000",
     logged: "ALTER TABLE t ADD id BIGINT NOT NULL AUTO_INCREMENT PRIMARY KEY",
   }));
+
+describe.each(["CHANGE id n INT AUTO_INCREMENT", "MODIFY id BIGINT AUTO_INCREMENT"])(
+  "%s keeps the numbers of rows without a key",
+  (clause) => {
+    const history = {
+      copied: "CREATE TABLE t (id INT AUTO_INCREMENT, a INT, KEY (id)); INSERT t (a) VALUES (1), (2); UPDATE t SET id = 0 WHERE a = 1",
+      logged: `ALTER TABLE t ${clause}; UPDATE t SET a = 3 - a`,
+    };
+    test("as written", () => check(mariadb, twin, history));
+    test("to MySQL", () => check(mariadb, mysql, history));
+    test("from MySQL", () => check(mysql, mariadb, history));
+  },
+);

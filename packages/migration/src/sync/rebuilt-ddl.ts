@@ -400,7 +400,8 @@ export class RebuiltDdl {
         (change.kind === "addColumn" || (hadCounter && (change.kind === "modifyColumn" || change.kind === "changeColumn"))) &&
         change.column.autoIncrement === true,
     );
-    const numbering = numbersRows({ what: "alter table", saysAutoIncrement }, before, this.#dialect === flavor ? null : this.#dialect);
+    const otherFamily = this.#dialect === flavor ? null : this.#dialect;
+    const numbering = numbersRows({ what: "alter table", saysAutoIncrement }, statement, before, otherFamily);
     if (numbering === null) return;
     const to = router.route(place.schema, place.name);
     const definition = await tables.targetDefinition(to.schema, to.table, signal);

@@ -7,6 +7,7 @@ import {
   type ColumnType,
   type DdlDialect,
   type DdlStatement,
+  findColumn,
   MysqlServerError,
   mapCollation,
   quoteIdentifier,
@@ -28,12 +29,23 @@ export type Numbering = "order" | "counter" | "gaps";
 
 export function numbersRows(
   { what, saysAutoIncrement }: Pick<StatementOutline, "what" | "saysAutoIncrement">,
+  statement: DdlStatement | undefined,
   before: TableDefinition | undefined,
   otherFamily: DdlDialect | null,
 ): Numbering | null {
-  if (what !== "alter table" || !saysAutoIncrement || before === undefined) return null;
+  if (what !== "alter table" || !saysAutoIncrement || before === undefined || keepsNumbers(statement, before)) return null;
   if (lacksOrder(before) || (otherFamily !== null && sortsDifferently(before, otherFamily))) return "order";
   return before.columns.some(({ autoIncrement }) => autoIncrement) ? "counter" : "gaps";
+}
+
+/** The AUTO_INCREMENT column only gets another name or type. */
+function keepsNumbers(statement: DdlStatement | undefined, { columns }: TableDefinition): boolean {
+  if (statement?.kind !== "alterTable" || statement.changes.some(({ kind }) => kind === "dropColumn")) return false;
+  return statement.changes.some((change) => {
+    if (change.kind !== "modifyColumn" && change.kind !== "changeColumn") return false;
+    const former = findColumn(columns, change.kind === "changeColumn" ? change.from : change.column.name);
+    return former?.autoIncrement === true && change.column.autoIncrement === true;
+  });
 }
 
 /** The other family has only a similar collation or type for a key, or hashes it into other partitions. */

@@ -132,7 +132,7 @@ export async function runAsWritten(
     );
   }
   await checkSurvivors?.();
-  const numbering = numbersRows(outline, tracked, null);
+  const numbering = numbersRows(outline, logged.tryStatements()?.[0], tracked, null);
   if (place !== undefined && numbering !== null) {
     const to = route(place.schema, place.name);
     const definition = await tables.targetDefinition(to.schema, to.name, signal);
