@@ -277,8 +277,10 @@ export async function raiseCounter(
   nextNumber: bigint,
   signal: AbortSignal,
 ): Promise<void> {
-  const hasNumbers = found.definition.columns.some(({ autoIncrement }) => autoIncrement === true);
-  if (!hasNumbers || nextNumberOf(found.create) >= nextNumber) return;
+  const { columns, engine = "" } = found.definition;
+  // These engines keep a counter for a column that the table has yet to get.
+  const hasCounter = columns.some(({ autoIncrement }) => autoIncrement === true) || /^(?:myisam|aria)$/i.test(engine);
+  if (!hasCounter || nextNumberOf(found.create) >= nextNumber) return;
   // The statement would also lower a counter that another source has raised meanwhile.
   await using _turn = await takeTurn(target, `${route.schema}.${route.table}`, signal);
   if (nextNumberOf((await readTargetTable(target, route, signal))?.create ?? "") >= nextNumber) return;

@@ -36,6 +36,14 @@ test.each(["mariadb", "mysql"])("a short-lived row advances the counter in %s", 
   expect(await expectEqual(mariadb, target, "d")).toBe(2 * endings.length);
 });
 
+test.each(["MariaDB", "MySQL"])("the counter of a MyISAM table in %s waits for its AUTO_INCREMENT column", async (family) => {
+  const [source, target] = family === "MySQL" ? [mysql8, other] : [mariadb, mysql];
+  const copied = "CREATE TABLE t (id INT PRIMARY KEY) ENGINE=MyISAM AUTO_INCREMENT=1000";
+  await catchUp(await prepare(source, target, { copied, logged: "ALTER TABLE t MODIFY id INT AUTO_INCREMENT" }));
+  for (const server of [source, target]) await server.sql("INSERT d.t VALUES ()");
+  expect(await expectEqual(source, target, "d")).toBe(1);
+});
+
 const extracts = { extractTable: null, extractSchema: null, extractSource: null };
 const merging = [{ schemaPattern: "d", tablePattern: "t*", targetSchema: "d", targetTable: "t", ...extracts }];
 
