@@ -135,6 +135,11 @@ export class SourceShards {
     return [...this.#members.values()].flatMap((members) => [...members.values()].filter((member) => member.schema === schema));
   }
 
+  /** The target tables that this source has shards of, at the position that replication has reached. */
+  targets(): TableRef[] {
+    return [...this.#members.values()].flatMap(([first]) => (first === undefined ? [] : this.targetOf(first[1])));
+  }
+
   joinedByCascades(table: TableRef, added: readonly ReferencesSpec[]): TableRef[] {
     return joinedByCascades(
       table,

@@ -22,7 +22,8 @@ export async function warnOfUnseenTables(
     .filter((there) => isOwnName(there) || (mayLackMembers && router.mayFill(schema, there, foldName)))
     .map(listed)
     .filter((name) => !known.has(name));
-  const used = new Set(unseen.length === 0 ? [] : (await taskTables(signal)).map(({ route }) => listed(route)));
+  if (unseen.length === 0) return;
+  const used = new Set([...shards.targets(), ...(await taskTables(signal)).map(({ route }) => route)].map(listed));
   for (const name of unseen) {
     if (used.has(name) && !mayLackMembers) continue;
     const kept = used.has(name)
