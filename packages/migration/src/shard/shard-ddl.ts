@@ -343,8 +343,10 @@ export class ShardDdl {
     });
     // A shard that waits may get another statement from the operator.
     if (shards.holds.standing(shards.holdKey(part.table), this.#logged.place) === "held") return outcome;
-    for (const statement of turn.isSkipped ? [] : part.statements)
-      if (!this.#isFiltered(statement, before)) await raiseMergedCounter(this.#options, statement, signal);
+    for (const statement of turn.isSkipped ? [] : part.statements) {
+      const { passing } = filterClauses(this.#options, statement, this.#eventOf(statement), before);
+      if (passing !== null) await raiseMergedCounter(this.#options, passing, signal);
+    }
     const target = tableName(shards.targetOf(part.table));
     const reason = "the target already had it with another default when a shard added it";
     for (const name of refilled)

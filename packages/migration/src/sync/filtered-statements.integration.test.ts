@@ -88,6 +88,33 @@ test.each([
   await expect(catchUp({ ...config, filters: [filter("t", event, "Error")] })).rejects.toMatchObject({ code: 36015 });
 });
 
+describe.each(["", "pessimistic"] as const)("with shard-mode '%s'", (shardMode) => {
+  test.each([
+    ["modify storage engine", "ENGINE=MyISAM AUTO_INCREMENT=500", /InnoDB AUTO_INCREMENT=500/],
+    ["rebase auto id", "ENGINE=MyISAM AUTO_INCREMENT=500", /MyISAM DEFAULT/],
+    ["modify charset", "CHARSET latin1 COMMENT 'x' COLLATE latin1_bin", /CHARSET=utf8mb4.* COMMENT='x'/],
+    ["multi schema change", "ENGINE=MyISAM AUTO_INCREMENT=500", /MyISAM AUTO_INCREMENT=500/],
+    ["rename column", "CHANGE a A INT", /`a` int/],
+    ["rename column", "CHANGE A a BIGINT", /`a` bigint/],
+  ])("a filter for %s takes only its own part of %s", async (event, clause, definition) => {
+    const copied = "CREATE TABLE t (id INT AUTO_INCREMENT PRIMARY KEY, a INT)";
+    const config = await prepare(source, target, { copied, logged: `ALTER TABLE t ${clause}` });
+    await catchUp({ ...config, shardMode, filters: [filter("t", event)] });
+    expect((await target.sql("SHOW CREATE TABLE d.t"))[0]?.["Create Table"]).toMatch(definition);
+  });
+});
+
+test.each([
+  ["Do", "orders"],
+  ["Ignore", "tmp_a"],
+] as const)("a pattern with the action %s judges each table of a DROP alone", async (action, kept) => {
+  const copied = "CREATE TABLE tmp_a (a INT); CREATE TABLE orders (a INT)";
+  const config = await prepare(source, target, { copied, logged: "DROP TABLE tmp_a, orders" });
+  const rule = { schemaPattern: "d", tablePattern: "", events: [], sqlPatterns: ["^DROP TABLE.*tmp_"], action };
+  await catchUp({ ...config, filters: [rule] });
+  expect(await target.sql("SHOW TABLES FROM d")).toEqual([{ Tables_in_d: kept }]);
+});
+
 describe("a filter judges", () => {
   const copied =
     "CREATE TABLE t (id INT PRIMARY KEY, v INT) PARTITION BY HASH (id); CREATE TABLE u (id INT PRIMARY KEY, v INT); CREATE SEQUENCE s";

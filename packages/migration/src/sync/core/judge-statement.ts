@@ -34,8 +34,8 @@ export interface Judgement {
 
 /** For one table's part of a statement. An ALTER passes only if each of its clauses does. */
 export function judgeStatement(judges: Judges, statement: DdlStatement, event: Logged, before?: TableDefinition): Judgement {
-  const parts =
-    statement.kind === "alterTable" && statement.changes.length > 1 ? statement.changes.map((one) => only(statement, [one])) : [statement];
+  const clauses = statement.kind === "alterTable" ? clausesOf(statement).map((one) => only(statement, [one])) : [];
+  const parts = clauses.length > 1 ? clauses : [statement];
   return strictestOf(parts.map((part) => judgeClause(judges, part, event, before)));
 }
 
@@ -48,15 +48,26 @@ export function filterClauses(
 ): { readonly passing: DdlStatement | null; readonly withheld: DdlStatement | null } {
   const passes = (part: DdlStatement) => judgeStatement(judges, part, event, before).decision === "do";
   if (passes(statement)) return { passing: statement, withheld: null };
-  if (statement.kind !== "alterTable" || statement.changes.length < 2) return { passing: null, withheld: statement };
-  const { changes } = statement;
+  const changes = statement.kind === "alterTable" ? clausesOf(statement) : [];
+  if (statement.kind !== "alterTable" || changes.length < 2) return { passing: null, withheld: statement };
   const withheld = new Set(changes.filter((change) => !passes(only(statement, [change]))));
   for (const one of withheld) for (const other of changes) if (takesName(one, other) || takesName(other, one)) withheld.add(other);
   const passing = changes.filter((change) => !withheld.has(change));
   return { passing: passing.length === 0 ? null : only(statement, passing), withheld: only(statement, [...withheld]) };
 }
 
-const only = (alter: AlterTable, changes: readonly AlterChange[]): AlterTable => ({ ...alter, changes, isPart: true });
+/** Options count one by one, with or without commas between them. A charset stays with its collation. */
+function clausesOf({ changes }: AlterTable): AlterChange[] {
+  return changes.flatMap((change): AlterChange[] => {
+    if (change.kind !== "options") return [change];
+    const groups = Map.groupBy(change.options, ({ name }) => (name === "COLLATE" ? "CHARACTER SET" : name));
+    return [...groups.values()].map((options) => ({ ...change, options }));
+  });
+}
+
+function only(alter: AlterTable, changes: readonly AlterChange[]): AlterTable {
+  return { ...alter, changes, ...(alter.changes.length > 1 ? { isPart: true } : {}) };
+}
 
 /** Whether it gives a column or a key the name that the `former` clause sets free. */
 function takesName(change: AlterChange, former: AlterChange): boolean {

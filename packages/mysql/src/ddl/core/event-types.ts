@@ -59,7 +59,8 @@ function changeEventTypes(change: AlterChange, before: TableDefinition | undefin
     case "modifyColumn":
       return columnEventTypes(change.column.name, change, before, server);
     case "changeColumn": {
-      const renames = change.from.toLowerCase() !== change.column.name.toLowerCase();
+      // The statement may spell the old name in any case.
+      const renames = ![change.from, findColumn(before?.columns ?? [], change.from)?.name].includes(change.column.name);
       return [...(renames ? ["rename column"] : []), ...columnEventTypes(change.from, change, before, server)];
     }
     case "renameColumn":
