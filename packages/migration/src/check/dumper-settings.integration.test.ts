@@ -22,6 +22,7 @@ test("settings of `mydumpers` that select nothing, or other rows than they seem 
     ["", "-f shop.x*", "", /^warn extra-args: -f leaves no table/],
     ["id > 1", "--where id<4", "", /^warn `--where` in `extra-args` replaces `where`/],
     ["id > 1", "", "", /^$/],
+    ["id > 1 -- the recent ones", "", "", /^$/],
     ["`AT` > '2025-01-01'", "", "", /^warn `where` is read in the source's time zone/],
     ["id > UNIX_TIMESTAMP('2025-01-01')", "", "", /^warn `where` is read in the source's time zone/],
     ["at > '2025-01-01'", "", "Asia/Shanghai", /^$/],

@@ -47,7 +47,7 @@ export function unevenSelection({ subtask, tables }: Source): CheckProblem[] {
 async function whereRefusals({ connection, tables }: Source, where: string, signal: AbortSignal): Promise<CheckProblem[]> {
   for (const { schema, table, definition } of where === "" ? [] : tables) {
     const name = quoteTable(schema, table);
-    const refusal = definition === null ? null : await refusalOf(connection, `SELECT 1 FROM ${name} WHERE (${where}) LIMIT 0`, signal);
+    const refusal = definition === null ? null : await refusalOf(connection, `SELECT 1 FROM ${name} WHERE (${where}\n) LIMIT 0`, signal);
     if (refusal !== null)
       return [{ severity: "fail", short_error: `\`where\` of \`mydumpers\` applies to every table, and fails for ${name}: ${refusal}` }];
   }

@@ -115,7 +115,7 @@ describe.each([
     // The rows span five hours from 21:00 UTC, and four in five are of that city.
     await copyWhere("city = 'münchen' AND at >= '2020-10-25'", "Europe/Berlin");
     expect(await counts()).toEqual([{ n: "384" }, { n: "384" }]);
-    await copyWhere("at < '2020-10-25 08:00'", "Asia/Tokyo");
+    await copyWhere("at < '2020-10-25 08:00' -- local time", "Asia/Tokyo");
     expect(await counts()).toEqual([{ n: "240" }, { n: "240" }]);
     await source.sql("SET GLOBAL time_zone = '-01:00'");
     await copyWhere("at < '2020-10-25'", "");

@@ -24,8 +24,10 @@ export async function readRowCondition(
   signal: AbortSignal,
 ): Promise<RowCondition | null> {
   const { timezone } = config;
-  const sql = bytesOf(whereOf(config));
-  if (sql === "") return null;
+  const text = whereOf(config);
+  if (text === "") return null;
+  // It may end in a comment.
+  const sql = bytesOf(`${text}\n`);
   if (timezone === "") return { sql, zone: "@@global.time_zone" };
   const offset = (await knowsZone(source, timezone, signal)) ? null : zoneOffset(timezone, Math.floor(nowMs / 1000));
   return { sql, zone: textLiteral(offset ?? timezone) };
