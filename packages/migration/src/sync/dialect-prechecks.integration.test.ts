@@ -21,7 +21,10 @@ test("a database that keeps the target's collation is reported, and one that got
   const warnings = await warningsOf(config);
   for (const server of [mysql8, mariadb10]) await server.sql("DROP DATABASE é");
   const alter = "ALTER DATABASE `é` CHARACTER SET utf8mb4 COLLATE utf8mb4_uca1400_nopad_as_cs";
-  expect(warnings).toMatchObject([{ code: 26121, detail: expect.stringContaining(alter) }]);
+  expect(warnings.toSorted((one, other) => one.code - other.code)).toMatchObject([
+    { code: 26121, detail: expect.stringContaining(alter) },
+    { code: 26144, detail: expect.stringContaining("utf8mb4_0900_as_cs gets") },
+  ]);
 });
 
 test("tables that MySQL cannot have fail the precheck by name, unless the target has them", async () => {

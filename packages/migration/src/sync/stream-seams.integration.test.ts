@@ -18,7 +18,7 @@ async function pausedAfter(source: DatabaseServer, sql: string) {
   await target.sql("DROP DATABASE IF EXISTS d; DROP DATABASE IF EXISTS dm_meta; DROP DATABASE IF EXISTS skein_mark");
   const config = testSubtask(source, target, { enableGtid: true });
   await catchUp(config);
-  await source.sql("CREATE DATABASE d; CREATE TABLE d.t (id INT PRIMARY KEY); INSERT d.t VALUES (1)");
+  await source.sql("CREATE DATABASE d CHARSET latin1; CREATE TABLE d.t (id INT PRIMARY KEY); INSERT d.t VALUES (1)");
   const running = start(config);
   await synced(running, config);
   await source.sql(`${sql}; INSERT d.t VALUES (9)`);

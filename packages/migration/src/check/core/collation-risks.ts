@@ -9,6 +9,7 @@ import {
   type TrackedChange,
 } from "@skein/mysql";
 import { dmErrors } from "../../errors.ts";
+import { isUnicodeCroatian } from "../../target/core/stricter-keys.ts";
 
 /** One warning per collation, however many columns have it. `known` are those of a TiDB target. */
 export function collationRisks(
@@ -22,7 +23,7 @@ export function collationRisks(
     const other = canonicalCollation(mapCollation(own, dialect, known).name);
     if (own !== other) return isEquivalent(own, other) ? [] : dmErrors.nearestCollation([own, other]);
     // MariaDB takes MySQL's names, and keeps its own rules for them.
-    return isOtherFamily && hasOtherRules(own, other) ? dmErrors.nearestCollation([own, `another ${other}`]) : [];
+    return isOtherFamily && (/_0900_a/.test(own) || hasOtherRules(own, other)) ? dmErrors.nearestCollation([own, `another ${other}`]) : [];
   });
 }
 
@@ -36,13 +37,14 @@ export function newCollations(change: TrackedChange, ofSchema: (schema: string) 
   return collationsOf(change.table).filter((collation) => !named.includes(collation));
 }
 
-/** MySQL's newest collations count trailing spaces, like those that MariaDB calls `nopad`. */
+/** Of the newest collations only the binary ones are alike. The others differ in Hangul, in Catalan's l·l, and in ß within a CHAR. */
 function isEquivalent(own: string, other: string): boolean {
-  return [own, other].every((name) => /^utf8mb4_.*(?:0900_|(?<!general_|unicode_|520_)nopad_)/.test(name)) && !hasOtherRules(own, other);
+  return [own, other].every((name) => /^utf8mb4_(?:0900|nopad)_bin$/.test(name));
 }
 
 /** Whether the other family's nearest collation treats accents or letter case differently. Each family has its own rules for a language. */
 export function hasOtherRules(own: string, other: string): boolean {
+  if (isUnicodeCroatian(own)) return true;
   const [was, now] = [own, other].map((name) =>
     /(?:(?<=utf8mb4_)(\w+_)?0900_|uca1400_((?!nopad)[^_]+_)?(?:nopad_)?)(a._c.\w*)$/.exec(name),
   );

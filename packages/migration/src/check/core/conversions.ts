@@ -217,6 +217,8 @@ class Walk {
 
   #compare(args: readonly Ast.Expression[], kinds = this.#kinds(args)): Kind {
     this.#checkCollation(args, kinds);
+    // Not every server takes '20' for 2020.
+    if (kinds.has("year") && texts.some((kind) => kinds.has(kind))) this.#differsEverywhere();
     return this.#common(kinds);
   }
 

@@ -105,6 +105,12 @@ test.each([
   expect(risks(`(id int AUTO_INCREMENT PRIMARY KEY, x text COLLATE ${collation})`, ["c: some"], false, "LENGTH(x) = 1")).toEqual(gaps);
 });
 
+test("a row filter compares a FLOAT(M,D) with text", () => {
+  const of = (expression: string) => risks("(id int AUTO_INCREMENT PRIMARY KEY, x float(7,2), y float)", ["c: some"], false, expression);
+  expect(of("x = '1.1'")).toEqual([expect.stringContaining("FLOAT column x")]);
+  expect(of("x = 1.1 OR y = '1.1'")).toEqual([]);
+});
+
 test("a row filter takes an array for NULL", () => {
   const of = (expression: string) => risks("(id int AUTO_INCREMENT PRIMARY KEY, j json)", ["c: some"], false, expression);
   expect(of("JSON_VALUE(j, '$.a') IS NULL")).toEqual([expect.stringContaining("NULL for arrays")]);

@@ -202,6 +202,7 @@ test.each([
   ["INT AS (json_length(`j`, '$.a/b'))", 0],
   ["INT AS (year(`y`))", 1],
   ["YEAR AS (`d`)", 1],
+  ["INT AS (`y` in ('20','21'))", 1],
   ["TEXT AS (left(`j`, locate(_utf8mb4' ', `j`) - 1))", 1],
   ["TEXT AS (lpad(`n`, 9, _utf8mb4''))", 1],
   ["TEXT AS (lpad(`n`, 9, _utf8mb4'0'))", 0],

@@ -1,6 +1,7 @@
 /**
  * An ENUM, a SET and a YEAR are both text and a number, and each server has rules of its own for which one an expression sees. The source
  * cannot be asked about a logged value either, since no CAST makes these types. So only uses that all servers agree on count as safe.
+ * A FLOAT(M,D) is compared by its printed digits with some values, and by its stored ones with others.
  */
 import { type Ast, type ColumnDefinition, type ColumnType, findColumn, subexpressions } from "@skein/mysql";
 import { textOf } from "../../target/core/meta-tables.ts";
@@ -30,13 +31,15 @@ export function disputedColumns(text: string, columns: readonly ColumnDefinition
 
 /** Advice for a disputed column. */
 export function plainUseOf({ name, members = [] }: ColumnType): string {
+  if (isFloating(name)) return "compare it with numbers that have no quotes";
   if (name === "year") return "compare it directly with years of four digits";
   return members.includes("")
     ? "its member '' looks like no member at all, so filter by another column"
     : "compare it directly with names of its members";
 }
 
-function isPlain({ name: type, members = [] }: ColumnType, node: Ast.Expression, parent: Ast.Expression | undefined): boolean {
+function isPlain({ name: type, members = [], decimals }: ColumnType, node: Ast.Expression, parent: Ast.Expression | undefined): boolean {
+  if (isFloating(type)) return decimals === undefined || parent === undefined || !subexpressions(parent).some(isQuoted);
   if (type !== "enum" && type !== "set" && type !== "year") return true;
   if (parent?.kind === "operation" && parent.operator === "isNull") return true;
   return parent !== undefined && (type === "year" ? isPlainYear(node, parent) : isPlainMember(members, node, parent));
@@ -74,6 +77,8 @@ function isOneMember(members: readonly string[], node: Ast.Expression): boolean 
   return alike.length === 1 && alike[0] === wanted;
 }
 
+const isFloating = (type: ColumnType["name"]) => type === "float" || type === "double";
+const isQuoted = (node: Ast.Expression) => node.kind === "literal" && node.type === "string";
 const isInteger = (node: Ast.Expression) => node.kind === "literal" && node.type === "integer";
 /** One of digits may be taken for a member's number. */
 const isString = (node: Ast.Expression) => node.kind === "literal" && node.type === "string" && !/^\s*[-+.]?\d/.test(node.value);

@@ -81,14 +81,16 @@ function keepsDifferences(own: ColumnType, there: ColumnType, { source, target }
   if (to === null || !/^(?:text|bytes|fixedBytes)$/.test(typeFacts[own.name].family)) return true;
   const from = collationOf(own) ?? "binary";
   // MariaDB's 0900 collations are other names for its own, which follow a later Unicode than MySQL's, and pad a CHAR in an index.
-  // Each family also has its own rules for Croatian in Unicode.
-  if (from === to) return !([source, target].includes("mariadb") && /_0900_a/.test(to)) && !/^u\w+_croatian_ci$/.test(to);
+  if (from === to) return !([source, target].includes("mariadb") && /_0900_a/.test(to)) && !isUnicodeCroatian(to);
   // 'a' and 'a ' are one value where texts are padded.
   if (!isNoPad(to) && isNoPad(from)) return false;
   // Even the nearest collation of another family treats some texts as equal that the source's does not.
   if (to !== "binary" && !to.endsWith("_bin")) return false;
   return charsetOf(from) === charsetOf(to) || convertsOneToOne.test(charsetOf(from));
 }
+
+/** Each family has its own rules under these names. */
+export const isUnicodeCroatian = (collation: string): boolean => /^u\w+_croatian_ci$/.test(collation);
 
 /** Others, such as cp932, have several codes for one character. */
 const convertsOneToOne = /^(?:utf.*|ucs2|latin1|ascii|binary)$/;
