@@ -40,7 +40,7 @@ test("on a way back, a new table gets the collation that MySQL had replaced, and
   const prepared = `ALTER DATABASE d COLLATE utf8mb4_uca1400_ai_ci; ${copied} COLLATE utf8mb4_uca1400_ai_ci`;
   const usual = await prepare(mysql, other, { prepared, copied, logged });
   const wayBack = subtaskFromToml(subtaskToToml({ ...usual, formerCollations: ["utf8mb4_uca1400_ai_ci"] }), null);
-  expect(await doubtsOf(wayBack)).toEqual([]);
+  expect(await doubtsOf(wayBack)).toMatchObject([{ code: 26144, detail: expect.stringContaining("utf8mb4_0900_as_cs gets") }]);
   expect(await other.sql("SELECT COLLATION(child.code) AS code, COLLATION(note) AS note FROM d.parent JOIN d.child USING (code)")).toEqual([
     { code: "utf8mb4_uca1400_ai_ci", note: "utf8mb4_uca1400_nopad_as_cs" },
   ]);
