@@ -24,6 +24,7 @@ import {
   withDefaultSchema,
 } from "@skein/mysql";
 import { dmErrors } from "../errors.ts";
+import { withoutCounter } from "../sync/core/counter-option.ts";
 import { sessionFacts } from "../sync/core/ddl-session.ts";
 import { excerpt } from "../sync/core/excerpt.ts";
 import { filterClauses, isIgnored, judgeStatement } from "../sync/core/judge-statement.ts";
@@ -37,7 +38,7 @@ import { onlineStatement } from "../sync/online-store.ts";
 import type { RebuiltDdl } from "../sync/rebuilt-ddl.ts";
 import { refuseOwnValues } from "../sync/refused-alters.ts";
 import type { SchemaCharsets } from "../sync/schema-charsets.ts";
-import { keepingCounter, raiseMergedCounter, withoutCounter } from "../sync/table-counters.ts";
+import { keepingCounter, raiseMergedCounter } from "../sync/table-counters.ts";
 import type { TimeZones } from "../sync/time-zones.ts";
 import { withToolSession } from "../sync/tool-statements.ts";
 import { isCreatedByTool } from "../sync/tool-steps.ts";

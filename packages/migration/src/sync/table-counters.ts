@@ -1,16 +1,13 @@
 /** Statements whose AUTO_INCREMENT option would not have the effect in the target that it had in the source. */
-import { type AlterChange, type DdlStatement, quoteTable, withDefaultSchema } from "@skein/mysql";
+import { type DdlStatement, quoteTable, withDefaultSchema } from "@skein/mysql";
 import { nextNumberOf } from "../copy/core/counter-text.ts";
 import { raiseCounter, readTargetTable } from "../copy/structures.ts";
 import { rowsIfThere } from "../live/servers.ts";
+import { counterIn, withCounter } from "./core/counter-option.ts";
 import type { PlaceName } from "./core/written-statement.ts";
 import type { DdlHandlerOptions } from "./ddl-options.ts";
 import type { LoggedDdl } from "./logged-ddl.ts";
 import { isMerged } from "./shared-tables.ts";
-
-const isCounter = ({ name, value }: { readonly name: string; readonly value: string }) => name === "AUTO_INCREMENT" && /^\d/.test(value);
-/** Servers ignore a fraction and an exponent. */
-const numberOf = (value: string) => BigInt(/^\d*/.exec(value)?.[0] ?? "");
 
 /**
  * Keeps an ALTER, which has a qualified name, from taking the counter back below ids that its author did not know of: those of other shards,
@@ -24,12 +21,7 @@ export async function keepingCounter(options: DdlHandlerOptions, statement: DdlS
   if (asked === undefined || !tables.isWanted(schema, name)) return statement;
   await beforeExecute();
   const present = nextNumberOf((await readTargetTable(target, router.route(schema, name), signal))?.create ?? "");
-  if (present <= numberOf(asked.value)) return statement;
-  const raised = { ...asked, value: String(present) };
-  const changes = statement.changes.map((change) =>
-    change.kind === "options" ? { ...change, options: change.options.map((each) => (each === asked ? raised : each)) } : change,
-  );
-  return { ...statement, changes };
+  return present <= asked ? statement : withCounter(statement, present);
 }
 
 /** What to run instead of an ALTER that would lower the counter of a merged table. Null for any other. */
@@ -45,17 +37,6 @@ export async function keepingMergedCounter(
   if (!(await isMerged(options, { schema, name }, logged.event, signal))) return null;
   const kept = await keepingCounter(options, alter, signal);
   return kept === alter ? null : kept;
-}
-
-/** Each shard may set a counter of its own in a statement that is otherwise the same for all. */
-export function withoutCounter(statement: DdlStatement): DdlStatement {
-  if (statement.kind !== "alterTable") return statement;
-  const changes = statement.changes.flatMap((change): AlterChange[] => {
-    if (change.kind !== "options") return [change];
-    const options = change.options.filter((option) => !isCounter(option));
-    return options.length === 0 ? [] : [{ ...change, options }];
-  });
-  return changes.length === 0 ? statement : { ...statement, changes };
 }
 
 /** Call after a CREATE TABLE has run, which does nothing to a table that the target already has. */
@@ -95,13 +76,8 @@ function statementWithCounter(logged: LoggedDdl): DdlStatement | undefined {
 
 function startIn(statement: DdlStatement, defaultSchema: string): AskedStart | null {
   if (statement.kind !== "createTable" && statement.kind !== "alterTable") return null;
-  const start = numberOf(counterIn(statement)?.value ?? "1");
+  const start = counterIn(statement) ?? 1n;
   return start > 1n ? { schema: statement.table.schema ?? defaultSchema, name: statement.table.name, start } : null;
-}
-
-function counterIn(statement: Extract<DdlStatement, { readonly kind: "createTable" | "alterTable" }>) {
-  if (statement.kind === "createTable") return statement.options?.findLast(isCounter);
-  return statement.changes.flatMap((change) => (change.kind === "options" ? change.options : [])).findLast(isCounter);
 }
 
 async function raiseTo({ router, target }: DdlHandlerOptions, { schema, name, start }: AskedStart, signal: AbortSignal): Promise<void> {
