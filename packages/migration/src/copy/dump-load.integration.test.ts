@@ -21,6 +21,8 @@ describe.each([
   let source: DatabaseServer;
   let target: DatabaseServer;
   let folder: string;
+  /** MariaDB has no equal of MySQL's default collation. */
+  const ofCollations = startSource === startMysql ? [{ code: 26144 }] : [];
   beforeAll(async () => {
     [source, target] = await Promise.all([startSource(world, { settings }), startTarget(world, { settings })]);
     folder = await mkdtemp("/tmp/skein-dump-");
@@ -103,7 +105,7 @@ describe.each([
     await source.sql("DROP DATABASE m");
     await target.sql("DROP DATABASE IF EXISTS dm_meta");
     expect(await loadAll()).toMatchObject({
-      load: { warnings: [{ code: 34034, detail: expect.stringContaining("read `m`.`plain` without") }] },
+      load: { warnings: [{ code: 34034, detail: expect.stringContaining("read `m`.`plain` without") }, ...ofCollations] },
     });
     const later = "SELECT cp_table FROM dm_meta.t_copy_table WHERE high_pos > low_pos";
     expect(await target.sql(later)).toEqual([{ cp_table: "plain" }]);
@@ -320,7 +322,9 @@ describe.each([
     const blockAllowList = { ...config({}).blockAllowList, doDbs: ["d", "shop"] };
     await using unit = createLoadUnit(world, config({ mode: "load", blockAllowList }), { worker: "w" });
     await unit.run(never);
-    expect(unit.status()).toMatchObject({ load: { warnings: [{ code: 34034, detail: expect.stringContaining('"shop" matches no') }] } });
+    expect(unit.status()).toMatchObject({
+      load: { warnings: [{ code: 34034, detail: expect.stringContaining('"shop" matches no') }, ...ofCollations] },
+    });
   });
 
   test("raise a warning if a database is created without its own defaults", async () => {
@@ -331,6 +335,7 @@ describe.each([
         warnings: [
           { code: 34034, detail: expect.stringContaining("d-schema-create.sql is missing") },
           { code: 34034, detail: expect.stringContaining("counts 1 more") },
+          ...ofCollations,
         ],
       },
     });
@@ -362,7 +367,7 @@ describe.each([
     await target.sql("DROP DATABASE IF EXISTS dm_meta");
     const status = await loadAll();
     await target.sql("DROP DATABASE e");
-    expect(status).toMatchObject({ load: { warnings: [{ code: 36173, detail: expect.stringContaining("`e`.`t`") }] } });
+    expect(status).toMatchObject({ load: { warnings: [{ code: 36173, detail: expect.stringContaining("`e`.`t`") }, ...ofCollations] } });
   });
 
   test("are refused once another dump has replaced them, during a load and when it resumes", async () => {

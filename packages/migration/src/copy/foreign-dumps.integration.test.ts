@@ -75,8 +75,7 @@ describe.each([
   test.each([
     ["a INT PRIMARY KEY, b INT", "INSERT INTO f VALUES (1, 1), (2, 2); INSERT INTO f VALUES (1, 3), (3, 3);", "has twice"],
     ["a INT PRIMARY KEY, b INT", "INSERT INTO f VALUES (1, 1); INSERT INTO f VALUES (1, 3);", "has twice"],
-    ["a TEXT, b TEXT CHARSET ascii", "INSERT INTO f VALUES ('a', 'b');", "names no character set"],
-    ["a TEXT CHARSET utf8mb4", String.raw`INSERT INTO f VALUES ('C:\new\table');`, "backslashes that are not escaped"],
+    ["a TEXT CHARSET utf8mb4 COLLATE utf8mb4_bin", String.raw`INSERT INTO f VALUES ('C:\new\table');`, "backslashes that are not escaped"],
     ["a DATE", "INSERT INTO f VALUES ('never');", "only with a warning"],
     ["a TEXT CHARSET latin1", "/*M!999999\\- sandbox */\n-- Host\n/*!40101 SET NAMES utf8mb4 */;", "was loaded as latin1"],
     ["a TIMESTAMP NULL", "SET time_zone = '+09:00';\n-- Rows\nINSERT INTO f VALUES (NULL);", "were loaded as UTC"],
@@ -86,6 +85,14 @@ describe.each([
   ])("raise a warning for (%s) with %j", async (columns, inserts, reason) => {
     expect(await loadTable(columns, inserts)).toMatchObject({
       load: { warnings: [{ code: 34034, detail: expect.stringContaining(reason) }] },
+    });
+  });
+
+  test("raise a warning for a column without a charset", async () => {
+    // It gets its family's default, and MariaDB has no equal of MySQL's.
+    const ofCollation = flavor === "mysql" ? [{ code: 26144 }] : [];
+    expect(await loadTable("a TEXT, b TEXT CHARSET ascii", "INSERT INTO f VALUES ('a', 'b');")).toMatchObject({
+      load: { warnings: [{ code: 34034, detail: expect.stringContaining("names no character set") }, ...ofCollation] },
     });
   });
 
@@ -102,7 +109,8 @@ describe.each([
       "m.n.a.00001.sql": "INSERT INTO `a` VALUES ('a');",
     };
     for (const [part, name] of Object.entries(tables)) {
-      files[`m.n.${part}-schema.sql`] = `/*!40101 SET NAMES binary*/;\nCREATE TABLE \`${bytesOf(name)}\` (v VARCHAR(9)) CHARSET utf8mb4;`;
+      files[`m.n.${part}-schema.sql`] =
+        `/*!40101 SET NAMES binary*/;\nCREATE TABLE \`${bytesOf(name)}\` (v VARCHAR(9)) CHARSET utf8mb4 COLLATE utf8mb4_bin;`;
       if (part !== "a") files[`m.n.${part}.sql`] = `INSERT INTO \`${bytesOf(name)}\` VALUES ('${part.slice(0, 9)}');`;
     }
     const only = { blockAllowList: { doDbs: ["m.n"], ignoreDbs: [], doTables: [], ignoreTables: [] } };
