@@ -102,15 +102,15 @@ describe.each(["optimistic", "pessimistic"] as const)("%s", (shardMode) => {
   });
 
   test.each([
-    ["b BIGINT", "MODIFY b BIGINT"],
-    ["b SMALLINT", "MODIFY b SMALLINT"],
-    ["b INT DEFAULT 4", "ALTER b SET DEFAULT 4"],
-  ])("a shard that was created with %s may run %s after the others", async (column, clause) => {
+    ["b BIGINT", "MODIFY b BIGINT", "PRIMARY KEY"],
+    ["b SMALLINT", "MODIFY b SMALLINT", "PRIMARY KEY"],
+    ["b INT DEFAULT 4", "ALTER b SET DEFAULT 4", "PRIMARY KEY"],
+    ["b BIGINT", "MODIFY b BIGINT", "NULL"],
+  ])("a shard that was created with %s may run %s after the others, with id INT %s", async (column, clause, key) => {
     onTestFinished(async () => void (await source.sql("DROP DATABASE IF EXISTS s3")));
     const rollout = `${onShards(alters(clause, "ADD c INT"))} USE s3; ${alters(clause, "ADD c INT")}; INSERT t VALUES (3, 3, 3)`;
-    const statements = async () =>
-      void (await source.sql(`CREATE DATABASE s3; CREATE TABLE s3.t (id INT PRIMARY KEY, ${column}); ${rollout}`));
-    expect(await rollOut("CREATE TABLE t (id INT PRIMARY KEY, b INT)", statements)).toEqual([]);
+    const statements = async () => void (await source.sql(`CREATE DATABASE s3; CREATE TABLE s3.t (id INT ${key}, ${column}); ${rollout}`));
+    expect(await rollOut(`CREATE TABLE t (id INT ${key}, b INT)`, statements)).toEqual([]);
     expect(await target.sql("SELECT c FROM s.t")).toEqual([{ c: "3" }]);
   });
 

@@ -34,6 +34,8 @@ export interface Change {
   readonly retires: readonly string[];
   /** The target was seen without this index or this form of the column. Another shard may have joined with it. */
   readonly isMissing?: boolean;
+  /** It only redefines columns so that they hold all their values, whether or not the shards have to wait for that. */
+  readonly keepsValues?: boolean;
 }
 
 export interface TargetFacts {
@@ -57,7 +59,8 @@ export function describeChange(
   const effect = combined(effects, hasKey(before) && hasKey(target.structure ?? before));
   if (target.lacksNullDocuments === true && effect.kind === "addColumn" && getsNullDocument(effect.column))
     return { sql, effect: together("other"), retires };
-  return { sql, effect, retires, isMissing: target.structure !== undefined && isMissing(effect, before, target.structure) };
+  const keepsValues = effects.every(({ kind }) => kind === "widenColumn");
+  return { sql, effect, retires, keepsValues, isMissing: target.structure !== undefined && isMissing(effect, before, target.structure) };
 }
 
 function isMissing(effect: Effect, before: Structure, target: Structure): boolean {

@@ -155,7 +155,7 @@ function hasRunWithout({ history }: Group, request: AlterRequest): boolean {
   return keepsValues(request) && hasSameColumns(request.before, request.after) && history.some(({ text }) => text === textOf(request));
 }
 
-const keepsValues = (request: AlterRequest): boolean => changesOf(request).every(({ effect }) => effect.kind === "widenColumn");
+const keepsValues = (request: AlterRequest): boolean => changesOf(request).every((change) => change.keepsValues === true);
 
 /** Shards that wait at another ALTER, so that neither can reach the other's. */
 export function rivalsOf(group: Group, member: Waiter): Waiter[] {
