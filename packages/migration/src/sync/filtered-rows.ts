@@ -1,6 +1,7 @@
 /** Filters go by a table's name, so rows that they kept from the target may turn up under a name whose rows are wanted. */
 import {
   type DdlStatement,
+  ddlEventTypes,
   type QueryEvent,
   quoteIdentifier,
   quoteTable,
@@ -10,6 +11,7 @@ import {
   sqlModeNames,
   statementRenames,
   statementTables,
+  type TableDefinition,
 } from "@skein/mysql";
 import { dmErrors } from "../errors.ts";
 import { rowEvents } from "../filter/core/event-filter.ts";
@@ -24,7 +26,7 @@ import { sessionFacts } from "./core/ddl-session.ts";
 import { excerpt } from "./core/excerpt.ts";
 import { isCascading } from "./core/foreign-key-roles.ts";
 import { renamesOf } from "./core/rename-evidence.ts";
-import { convertsValues, effectsOfOtherRows } from "./core/row-set-effects.ts";
+import { convertsValues, effectsOfOtherRows, type RowEffect } from "./core/row-set-effects.ts";
 import type { PlaceName } from "./core/written-statement.ts";
 import type { DdlHandlerOptions } from "./ddl-options.ts";
 import { passingParts } from "./logged-ddl.ts";
@@ -70,7 +72,7 @@ export function warnOfFilteredRows(
   }
 }
 
-/** Throws 36061 if the ALTER numbers rows or drops duplicates, since the outcome for one row depends on which others the table has. */
+/** Throws 36061 if the ALTER would destroy what a filter has kept, or if its outcome for one row depends on which others the table has. */
 export async function refuseAlterOfFilteredRows(
   options: DdlHandlerOptions,
   { schema, name }: PlaceName,
@@ -78,21 +80,31 @@ export async function refuseAlterOfFilteredRows(
   event: QueryEvent,
   signal: AbortSignal,
 ): Promise<void> {
-  const { isFiltered, mayHaveKeptRows, tables, router, target, beforeExecute } = options;
+  const { mayHaveKeptRows, tables, router, target, beforeExecute } = options;
   if (!mayHaveKeptRows(schema, name) || !tables.isWanted(schema, name) || tables.isCopied(schema, name, event.end)) return;
   const route = router.route(schema, name);
   const there = await tables.presentTargetDefinition(route.schema, route.table, signal).catch(nullWhenClosed);
   if (there === null) return;
-  // Whether an ignored statement has kept rows is only a suspicion, so it counts only where they would be destroyed.
-  const parts = passingParts(options, statements() ?? [], event).filter(
-    (part) => isFiltered(schema, name) || (part.kind === "alterTable" && part.ignore === true),
-  );
-  for (const { effect, condition } of parts.flatMap((part) => effectsOfOtherRows(part, there))) {
+  const effects = passingParts(options, statements() ?? [], event).flatMap((part) => [
+    ...effectsOfOtherRows(part, there),
+    ...roundedDigits(options, { schema, name }, part, there),
+  ]);
+  for (const { effect, condition } of effects) {
     await beforeExecute();
     if (!(await hasRows(target, bytesOf(`${quoteTable(route.schema, route.table)} WHERE ${condition}`), signal))) continue;
     const problem = `filters may have left the target with other rows than the source, so it would ${effect}`;
     throw dmErrors.ddlJob([excerpt(event.sql)], new Error(`${problem}; make the change there by hand, and use \`binlog skip\``));
   }
+}
+
+/** After a filter has ignored a lower precision, any MODIFY of the column repeats it, and is no decrease in the source. */
+function roundedDigits({ eventFilter }: DdlHandlerOptions, table: PlaceName, part: DdlStatement, there: TableDefinition): RowEffect[] {
+  const decrease = "precision decrease";
+  if (!ddlEventTypes(part, there).includes(decrease)) return [];
+  const passes = (eventTypes: readonly string[]) =>
+    eventFilter.decideStatement({ schema: table.schema, table: table.name, eventTypes, sql: "" }).decision === "do";
+  const own = ddlEventTypes(part);
+  return passes(own) && !passes([...own, decrease]) ? [{ effect: "round the digits that they have kept", condition: "TRUE" }] : [];
 }
 
 /** Both families have it at this bit. */

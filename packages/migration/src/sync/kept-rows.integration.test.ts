@@ -196,3 +196,24 @@ test("a unique key that newer rows break names the command that skips it, and no
   await other.sql("UPDATE d.t SET v = 1");
   await expect(catchUp(config)).rejects.toMatchObject({ code: 10006, workaround: expect.stringMatching(/keep rows .*binlog skip .* -b /) });
 });
+
+test.each([
+  ["truncate table", "TRUNCATE t; ALTER TABLE t ADD id INT AUTO_INCREMENT, ADD KEY (id)", /36061.*other numbers/],
+  [
+    "truncate table partition",
+    "ALTER TABLE t TRUNCATE PARTITION p; ALTER TABLE t REORGANIZE PARTITION p INTO (PARTITION p VALUES IN (2))",
+    /36061.*no longer listed/,
+  ],
+  [
+    "precision decrease",
+    "ALTER TABLE t MODIFY n DECIMAL(9, 2); ALTER TABLE t MODIFY n DECIMAL(9, 2) COMMENT 'price'",
+    /36061.*round the digits/,
+  ],
+])("what a filter has kept from %s is not lost in a later ALTER", async (event, logged, problem) => {
+  const copied =
+    "CREATE TABLE t (k INT, n DECIMAL(9, 4)) PARTITION BY LIST (k) (PARTITION p VALUES IN (1, 2)); INSERT t VALUES (1, 1.2345)";
+  const config = { ...(await prepare(mariadb, other, { copied, logged })), filters: [ruleFor([event], "Ignore")] };
+  await expect(catchUp(config)).rejects.toThrow(problem);
+  await expect(catchUp(config), "after a restart").rejects.toThrow(problem);
+  expect(await other.sql("SELECT * FROM d.t")).toEqual([{ k: "1", n: "1.2345" }]);
+});
