@@ -86,6 +86,19 @@ describe.each([
   });
 });
 
+test.each([
+  ["RENAME TABLE u TO o; RENAME TABLE n TO u; DROP TABLE o", [36173]],
+  ["DROP TABLE u; RENAME TABLE n TO u", [36173]],
+  ["RENAME TABLE n TO o", []],
+])("with a filter that keeps the deleted rows of a copied table, %s warns with %j", async (swap, codes) => {
+  const filters = [{ schemaPattern: "d", tablePattern: "", events: ["delete"], sqlPatterns: [], action: "Ignore" as const }];
+  const { config, replicate } = await copyWith([mariadb10, mariadb11], "DO 0", { filters });
+  await mariadb10.sql(`USE d; DELETE FROM u; CREATE TABLE n LIKE u; ${swap}`);
+  await replicate();
+  await using connection = await openSource(world, config.to, never);
+  expect((await listWarnings(connection, config, never)).map(({ warning }) => warning.code)).toEqual(codes);
+});
+
 test("a database that is dropped during the copy leaves a target that lists its tables in lower case", async () => {
   await using target = await startMariadb(world, { settings: { "lower-case-table-names": "1" } });
   const { replicate } = await copyWith([mariadb10, target], "DROP DATABASE d", {}, "DO 0", "CREATE TABLE Orders (id INT PRIMARY KEY)");

@@ -55,6 +55,9 @@ export function warnOfFilteredRows(
   const losesFilter = (one: PlaceName, other: PlaceName) =>
     hasRules(one) || rowEvents.some((type) => ignores(one, type) && !ignores(other, type));
   const givenUp = new Set(moves.map(({ from }) => quoteTable(from.schema, from.name)));
+  // A table that is rebuilt by hand may have left its name in an earlier statement.
+  const wasInUse = ({ schema, name }: PlaceName) =>
+    givenUp.has(quoteTable(schema, name)) || tables.wasCopiedBefore(schema, name, event.end);
   for (const { from, to } of moves) {
     if (!tables.isWanted(from.schema, from.name) || !tables.isWanted(to.schema, to.name)) continue;
     const names = [quoteTable(to.schema, to.name), quoteTable(from.schema, from.name)] as const;
@@ -67,7 +70,7 @@ export function warnOfFilteredRows(
     if (losesFilter(from, to)) definitions.warn(names.join(), () => dmErrors.filteredRows([...names]));
     // Nobody expects particular rows in a table that the task does not fill.
     else if (eventFilter.ignoresAllRows(to.schema, to.name)) continue;
-    else if (losesFilter(to, from) || (givenUp.has(names[0]) && rowEvents.some((type) => ignores(to, type))))
+    else if (losesFilter(to, from) || (wasInUse(to) && rowEvents.some((type) => ignores(to, type))))
       definitions.warn(names.join(), () => dmErrors.rowsInDoubt([names[0], reason]));
   }
 }
@@ -153,6 +156,27 @@ export async function warnOfKeptRows(
       );
   }
 }
+
+/** For a statement that a filter ignores. The definitions agree again once the partition with other bounds is dropped. */
+export async function warnOfKeptPartitions(
+  { tables, router, eventFilter, definitions }: DdlHandlerOptions,
+  statement: DdlStatement,
+  event: QueryEvent,
+  signal: AbortSignal,
+): Promise<void> {
+  if (statement.kind !== "alterTable" || !statement.changes.some(({ kind }) => movingBounds.has(kind))) return;
+  const { schema = event.schema, name } = statement.table;
+  const passes = (verb: string) =>
+    eventFilter.decideStatement({ schema, table: name, eventTypes: ["alter table", `${verb} table partition`], sql: "" }).decision === "do";
+  if (!["drop", "truncate", "exchange"].some(passes)) return;
+  const route = router.route(schema, name);
+  if ((await tables.targetDefinition(route.schema, route.table, signal))?.partitioning === undefined) return;
+  const table = quoteTable(schema, name);
+  const gap = "a filter has kept its partitions as they were, so a later statement on one can remove other rows than in the source";
+  definitions.warn(`${table} ${gap}`, () => dmErrors.filterGap([table, gap]));
+}
+
+const movingBounds: ReadonlySet<string> = new Set(["partitionBy", "addPartition", "coalescePartition", "reorganizePartition"]);
 
 /** For a statement that a filter ignores. If it gives a name to another table or column, the target keeps the old one under that name. */
 export async function warnOfReusedNames(

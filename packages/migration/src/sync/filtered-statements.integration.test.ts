@@ -330,3 +330,14 @@ test("a new row does not inherit the target's own values from a deleted row with
     { v: "3", kept: "8" },
   ]);
 });
+
+test("a partition that is dropped after a filter has kept its former bound leaves a warning", async () => {
+  const ranges = (bound: number) => `(PARTITION a VALUES LESS THAN (${bound}), PARTITION z VALUES LESS THAN MAXVALUE)`;
+  const config = await prepare(source, target, {
+    copied: `CREATE TABLE t (id INT PRIMARY KEY) PARTITION BY RANGE (id) ${ranges(10)}; INSERT t VALUES (12)`,
+    logged: `ALTER TABLE t REORGANIZE PARTITION a, z INTO ${ranges(15)}; ALTER TABLE t DROP PARTITION a`,
+  });
+  expect(await doubtsOf({ ...config, filters: [filter("t", "reorganize table partition")] })).toMatchObject([
+    { code: 26131, detail: expect.stringContaining("kept its partitions") },
+  ]);
+});

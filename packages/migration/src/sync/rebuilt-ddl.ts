@@ -41,7 +41,7 @@ import type { PlaceName } from "./core/written-statement.ts";
 import { type DdlHandlerOptions, type DdlOutcome, merge, nothingDone } from "./ddl-options.ts";
 import type { DdlSteps } from "./ddl-steps.ts";
 import { executeRebuilt } from "./execute-rebuilt.ts";
-import { warnOfKeptRows, warnOfReusedNames } from "./filtered-rows.ts";
+import { warnOfKeptPartitions, warnOfKeptRows, warnOfReusedNames } from "./filtered-rows.ts";
 import { warnOfMisreadDefaults } from "./lasting-doubts.ts";
 import { isLetPass } from "./logged-ddl.ts";
 import { onlineStatement } from "./online-store.ts";
@@ -280,6 +280,7 @@ export class RebuiltDdl {
       rename !== undefined && new Set(names.map(({ schema, name }) => foldName(tableName(router.route(schema, name))))).size === 1;
     const { passing, withheld } = isFiltered ? filterClauses(this.#options, statement, event, before) : { passing: null, withheld: null };
     if (withheld !== null && !isRenamedInPlace) await warnOfReusedNames(this.#options, withheld, event, signal);
+    if (withheld !== null) await warnOfKeptPartitions(this.#options, withheld, event, signal);
     if (passing !== null) return await this.#real(passing, event, signal, statement);
     if (isFiltered) await warnOfKeptRows(this.#options, statement, event, signal);
     if (isFiltered || isRenamedInPlace) return this.trackOnly(statement, event);
