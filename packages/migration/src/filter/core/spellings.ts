@@ -57,8 +57,9 @@ function withoutLead(sql: string): string {
   return sql.slice(start);
 }
 
+/** Not RENAME TABLE: a pattern that matched for its first table alone would split a swap. */
 const subject =
-  /^((?:DROP (?:TABLE|SEQUENCE)|CREATE (?:OR REPLACE )?TABLE|ALTER TABLE|RENAME TABLE|TRUNCATE(?: TABLE)?) )(IF (?:NOT )?EXISTS )?((?:`[^`]*`|"[^"]*"|[^ (,`"])+)(.*)/is;
+  /^((?:DROP (?:TABLE|SEQUENCE)|CREATE (?:OR REPLACE )?TABLE|ALTER TABLE|TRUNCATE(?: TABLE)?) )(IF (?:NOT )?EXISTS )?((?:`[^`]*`|"[^"]*"|[^ (,`"])+)(.*)/is;
 
 /** With the table's name as the pattern spells it, whatever the session's schema was. */
 function withName(statement: string, schema: string, table: string, name: string): string[] {
