@@ -114,6 +114,12 @@ describe.each(["optimistic", "pessimistic"] as const)("%s", (shardMode) => {
     expect(await target.sql("SELECT c FROM s.t")).toEqual([{ c: "3" }]);
   });
 
+  test("a dropped database is not blamed for the table of another that is dropped later", async () => {
+    const drops = async () => void (await source.sql("DROP DATABASE s1; DROP DATABASE s2"));
+    expect(await rollOut("CREATE TABLE t# (id INT PRIMARY KEY)", drops)).toEqual([]);
+    expect(await target.sql("SHOW TABLES FROM s")).toEqual([]);
+  });
+
   test("a change of only the display width arrives, since drivers read TINYINT(1) as a boolean", async () => {
     const tables = "CREATE TABLE t (id INT PRIMARY KEY, a TINYINT, b BOOLEAN, c INT)";
     await rollOut(tables, alters("MODIFY a BOOLEAN", "MODIFY b TINYINT", "MODIFY c INT(5)"));

@@ -71,9 +71,18 @@ async function copy(config: SubtaskConfig, meanwhile: (pause: AbortController) =
   return { config, watermarks: await loadCopyState(target, config, config.flavor === "mysql" ? "mysql" : "mariadb", never) };
 }
 
-/** Rows come from outside the task, a database cannot go as a whole or has left a table behind, or a pattern outside the task is gone. */
-const documentedStops =
-  /code=36061.*(?:are not in the target|DROP DATABASE|already has a table)|code=(?:10006|44006).*CREATE TABLE .* LIKE/;
+function isExpectedStop({ message }: Error, mayKeepDroppedTables: boolean): boolean {
+  const reasons = [
+    // Rows come from outside the task, or a database cannot go as a whole.
+    /code=36061.*(?:are not in the target|DROP DATABASE)/,
+    // A pattern outside the task is gone.
+    /code=(?:10006|44006).*CREATE TABLE .* LIKE/,
+    // A route has given a table the name after which another one's keys are called.
+    /code=10006.*(?:Duplicate foreign key constraint name|errno: 121)/,
+    ...(mayKeepDroppedTables ? [/already has a table|Duplicate entry/] : []),
+  ];
+  return reasons.some((reason) => reason.test(message));
+}
 
 test.each(seeds({ fixed: 16, fresh: 8 }))("the target has the routed tables, or the task says why not, seed %i", async (seed) => {
   const random = seededRandom(seed, "layouts");
@@ -119,7 +128,9 @@ test.each(seeds({ fixed: 16, fresh: 8 }))("the target has the routed tables, or 
     }
   };
   const warnings = await migrate().catch((error: unknown) => error as Error);
-  if (warnings instanceof Error) return expect(warnings.message, story.join("\n")).toMatch(documentedStops);
+  const mayKeepDroppedTables = mode === "incremental" && shardMode !== "";
+  if (warnings instanceof Error)
+    return expect(isExpectedStop(warnings, mayKeepDroppedTables), [...story, warnings.message].join("\n")).toBe(true);
   const placeOf = (name: string) => (ignoresCase ? layout.placeOf(name).toLowerCase() : layout.placeOf(name));
   const expected = await describeTables(source, (await tablesOf(source)).filter(layout.isMigrated), placeOf);
   const found = await describeTables(target, await tablesOf(target));
@@ -127,7 +138,7 @@ test.each(seeds({ fixed: 16, fresh: 8 }))("the target has the routed tables, or 
   for (const { code, detail } of warnings) {
     const name = /^rows of (\S+)/.exec(detail)?.[1]?.replaceAll("`", "") ?? "";
     if (code === 26111) for (const tables of [expected, found]) delete tables[placeOf(name)];
-    if (code === 36173 && mode === "incremental") for (const tables of [expected, found]) delete tables[name];
+    if (code === 36173 && mayKeepDroppedTables) for (const tables of [expected, found]) delete tables[name];
   }
   expect(found, story.join("\n")).toEqual(expected);
 });
