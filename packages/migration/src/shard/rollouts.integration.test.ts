@@ -120,6 +120,17 @@ describe.each(["optimistic", "pessimistic"] as const)("%s", (shardMode) => {
     expect(await target.sql("SHOW TABLES FROM s")).toEqual([]);
   });
 
+  test.each([
+    ["before", [expect.stringContaining("other cascading foreign keys")]],
+    ["after", []],
+  ])("a shard is created with a cascading key %s the others get it", async (when, warnings) => {
+    onTestFinished(async () => void (await source.sql("DROP DATABASE IF EXISTS s3")));
+    const tables = (more: string) => `CREATE TABLE t (id INT PRIMARY KEY); CREATE TABLE c (id INT PRIMARY KEY, p INT${more});`;
+    const steps = [`CREATE DATABASE s3; USE s3; ${tables(`, ${cascade}`)}`, onShards(`ALTER TABLE c ADD ${cascade}`)];
+    const statements = async () => void (await source.sql((when === "before" ? steps : steps.toReversed()).join("")));
+    expect(await rollOut(`${tables("")} DO 0`, statements)).toEqual(warnings);
+  });
+
   test("a change of only the display width arrives, since drivers read TINYINT(1) as a boolean", async () => {
     const tables = "CREATE TABLE t (id INT PRIMARY KEY, a TINYINT, b BOOLEAN, c INT)";
     await rollOut(tables, alters("MODIFY a BOOLEAN", "MODIFY b TINYINT", "MODIFY c INT(5)"));

@@ -478,7 +478,8 @@ export class ShardDdl {
     const { verdict, group } = await shards.ask(part.table, { place: turn.place, request, isSkipped: turn.isSkipped });
     const target = tableName(group);
     const isLate = verdict.kind === "pass" && member?.waiting === undefined && member?.version !== shards.member(part.table)?.version;
-    if (request.kind === "alter" && !turn.isSkipped)
+    // A new shard that waits has no rows in the target yet.
+    if (!turn.isSkipped && (request.kind === "alter" || verdict.kind === "pass"))
       for (const reason of jointDoubts(group, request, isLate))
         definitions.warn(`${target} ${reason}`, () => dmErrors.rowsInDoubt([target, reason]));
     switch (verdict.kind) {

@@ -1,18 +1,42 @@
 /** Ways in which one run of a statement in the target may not do what the shards' own runs did. */
+
+import type { ForeignKeyDefinition } from "@skein/mysql";
+import { isCascading } from "../../sync/core/foreign-key-roles.ts";
 import { partitionBounds } from "../../target/core/partition-bounds.ts";
 import { sameAs } from "./decide.ts";
-import type { AlterRequest, Group } from "./group.ts";
+import type { AlterRequest, Group, Request } from "./group.ts";
+import type { Structure } from "./structure.ts";
 
 /** `isLate`: the statement ran before the shard came to it. */
-export function jointDoubts({ members }: Group, request: AlterRequest, isLate: boolean): string[] {
+export function jointDoubts({ members }: Group, request: Request, isLate: boolean): string[] {
+  if (request.kind === "create") return hasOwnCascade(members, request.structure) ? [otherCascades] : [];
+  if (request.kind !== "alter") return [];
   const theirs = members.filter(sameAs(request)).flatMap(({ waiting }) => (waiting?.request.kind === "alter" ? waiting.request : []));
   const doubts: string[] = [];
   if (request.zone !== undefined && theirs.some(({ zone = request.zone }) => zone !== request.zone))
     doubts.push("its shards defined a default or partition bound in different time zones, and the target has that of one");
+  if (isLate && cascadesOf(request.before).join() !== cascadesOf(request.after).join()) doubts.push(otherCascades);
   if (!request.changes.some(({ effect }) => effect.kind === "together" && effect.reason === "removesRows")) return doubts;
   if (haveOtherBounds(new Set([request, ...theirs]))) doubts.push("shards with different bounds dropped or truncated a partition");
   if (isLate) doubts.push("a shard dropped or truncated a partition after the target had, so its rows stay");
   return doubts;
+}
+
+const otherCascades = "a shard has had other cascading foreign keys than the target, and the binlog may omit its cascades";
+
+/** Without their parents, which have other names in each shard. */
+function cascadesOf({ foreignKeys }: Structure): string[] {
+  const cascading = (rule: ForeignKeyDefinition["onDelete"]) => (isCascading([rule]) ? rule : "");
+  return foreignKeys
+    .filter(({ onDelete, onUpdate }) => isCascading([onDelete, onUpdate]))
+    .map(({ columns, onDelete, onUpdate }) => JSON.stringify([columns, cascading(onDelete), cascading(onUpdate)]).toLowerCase())
+    .sort();
+}
+
+/** Whether the new shard is the only one of several `members` with such a key. */
+function hasOwnCascade(members: Group["members"], structure: Structure): boolean {
+  const countWith = (key: string) => members.filter((member) => cascadesOf(member.structure).includes(key)).length;
+  return members.length > 1 && cascadesOf(structure).some((key) => countWith(key) === 1);
 }
 
 function haveOtherBounds(requests: ReadonlySet<AlterRequest>): boolean {
