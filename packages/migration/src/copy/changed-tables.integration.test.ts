@@ -99,6 +99,27 @@ test.each([
   expect((await listWarnings(connection, config, never)).map(({ warning }) => warning.code)).toEqual(codes);
 });
 
+test("a cascading key follows a parent that is renamed during the copy, from a source that logs its cascades", async () => {
+  const child = "CREATE TABLE c (id INT PRIMARY KEY, FOREIGN KEY (id) REFERENCES u (id) ON DELETE CASCADE); INSERT c VALUES (1)";
+  const during = "RENAME TABLE u TO v; DELETE FROM v; INSERT v VALUES (2); INSERT c VALUES (2)";
+  const { replicate } = await copyWith([mysql9, mariadb10], during, {}, "DO 0", child);
+  await replicate();
+  expect(await expectEqual(mysql9, mariadb10, "d")).toBe(2);
+  expect((await mariadb10.sql("SHOW CREATE TABLE d.c"))[0]?.["Create Table"]).toContain("REFERENCES `v` (`id`) ON DELETE CASCADE");
+});
+
+test("a rename into the task during the copy warns if a filter was to stop at it", async () => {
+  const filters = [{ schemaPattern: "d", tablePattern: "", events: ["rename table"], sqlPatterns: [], action: "Error" as const }];
+  const blockAllowList = { ...emptyTableFilter, ignoreTables: [{ schema: "d", table: "staged" }] };
+  const during = "CREATE TABLE staged LIKE u; RENAME TABLE staged TO n";
+  const { config, replicate } = await copyWith([mariadb10, mariadb11], during, { filters, blockAllowList });
+  await replicate();
+  await using connection = await openSource(world, config.to, never);
+  expect(await listWarnings(connection, config, never)).toMatchObject([
+    { warning: { code: 36178, detail: expect.stringContaining("`d`.`n`") } },
+  ]);
+});
+
 test("a database that is dropped during the copy leaves a target that lists its tables in lower case", async () => {
   await using target = await startMariadb(world, { settings: { "lower-case-table-names": "1" } });
   const { replicate } = await copyWith([mariadb10, target], "DROP DATABASE d", {}, "DO 0", "CREATE TABLE Orders (id INT PRIMARY KEY)");

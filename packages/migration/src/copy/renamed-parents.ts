@@ -7,13 +7,13 @@ import { isCascading } from "../sync/core/foreign-key-roles.ts";
 import { refusalIn } from "../target/target-errors.ts";
 import { alterConstraints } from "./alter-constraints.ts";
 import { type CopyRun, type CopyTable, isMerged } from "./copy-run.ts";
-import { readDefinition } from "./source.ts";
+import { logsEveryCascade, readDefinition } from "./source.ts";
 import { sourceWork } from "./source-link.ts";
 import { readTargetTable } from "./structures.ts";
 
-/** Call when all tables are finished. Tables with cascading keys need none of this, since they are copied again with their parents. */
+/** Call when all tables are finished. */
 export async function followRenamedParents(run: CopyRun, table: CopyTable, source: Connection, signal: AbortSignal): Promise<void> {
-  const copied = table.row.definition?.foreignKeys.filter(({ onDelete, onUpdate }) => !isCascading([onDelete, onUpdate])) ?? [];
+  const copied = table.row.definition?.foreignKeys ?? [];
   if (copied.length === 0) return;
   const present = await sourceWork(() => readDefinition(source, table.schema, table.table, signal), signal);
   const parentOf = (key: ForeignKeyDefinition) => run.router.route(key.referencedSchema ?? table.schema, key.referencedTable);
@@ -22,6 +22,8 @@ export async function followRenamedParents(run: CopyRun, table: CopyTable, sourc
     if (now === undefined) continue;
     const [from, to] = [parentOf(old), parentOf(now)];
     if ((from.schema === to.schema && from.table === to.table) || (await isMerged(run, table, signal))) continue;
+    // Unless its cascades are in the binlog, such a table is copied again with its parent.
+    if (isCascading([old.onDelete, old.onUpdate]) && !(await sourceWork(() => logsEveryCascade(source, signal), signal))) continue;
     const isOld = ({ columns, referencedTable }: ForeignKeyDefinition) =>
       columns.join() === old.columns.join() && referencedTable.toLowerCase() === from.table.toLowerCase();
     const there = (await readTargetTable(run.target, table.route, signal))?.definition.foreignKeys.find(isOld);

@@ -44,5 +44,6 @@ function filteredTables(options: DdlHandlerOptions, part: DdlStatement, event: Q
   }
   // A rename or an exchange brings rows to another name.
   const receivers = others.filter((other) => (hasRowFilter(table) || hasRowFilter(other)) && isSeen(other));
-  return isFilled(table) && !passes(part) ? [table, ...receivers] : receivers;
+  if (!isFilled(table) || passes(part)) return receivers;
+  return tables.isWanted(table.schema, table.name) ? [table, ...receivers] : others.filter(isSeen);
 }
