@@ -6,7 +6,7 @@ import { freePort, nodeWorld, type World } from "@skein/base";
 import { endsWithUs } from "@skein/servers";
 import { expect, test } from "vitest";
 import { parseObjectUrl } from "../../packages/migration/src/config/object-url.ts";
-import { ObjectFolder } from "../../packages/migration/src/copy/object-folder.ts";
+import { ObjectFolder } from "../../packages/migration/src/copy/dump/object-folder.ts";
 import { expectEarlierClaimRefused } from "../../packages/migration/src/copy/testing/claim-contract.ts";
 import { build, inCache, once, toolchain } from "../clients/stock-client.ts";
 import { patience, startLiveFixture } from "./live-fixture.ts";

@@ -6,7 +6,7 @@ import { type DatabaseServer, sql, startMariadb, startMysql } from "@skein/serve
 import { openDatabase } from "@skein/sql/testing";
 import { afterAll, beforeAll, expect, test } from "vitest";
 import { checkTask } from "../../packages/migration/src/check/check-task.ts";
-import { createLoadUnit } from "../../packages/migration/src/copy/load-unit.ts";
+import { createLoadUnit } from "../../packages/migration/src/copy/dump/load-unit.ts";
 import { largeTable } from "../../packages/migration/src/sync/testing/corner-histories.ts";
 import { betweenFamilies, fromMariadb } from "../../packages/migration/src/sync/testing/dialect-histories.ts";
 import {

@@ -12,7 +12,7 @@ import {
 } from "@skein/mysql";
 import { dmErrors } from "./errors.ts";
 import { readToEnd } from "./relay/read-to-end.ts";
-import { emptyTrail, type GaleraTrail, TrailReader } from "./sync/core/galera-trail.ts";
+import { emptyTrail, type GaleraTrail, TrailReader } from "./sync/log/core/galera-trail.ts";
 import { refusalIn } from "./target/target-errors.ts";
 
 export interface GaleraNode {

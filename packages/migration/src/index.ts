@@ -21,8 +21,8 @@ export type { DbConfig, StartOptions, SubtaskConfig } from "./config/subtask-con
 export { makeSubtasks, parseTask, type Task, taskToYaml } from "./config/task-yaml.ts";
 export { type CopiedTable, type CopyState, loadCopyState } from "./copy/copy-store.ts";
 export { type CopyUnitOptions, createCopyUnit } from "./copy/copy-unit.ts";
-export { createDumpUnit } from "./copy/dump-unit.ts";
-export { createLoadUnit } from "./copy/load-unit.ts";
+export { createDumpUnit } from "./copy/dump/dump-unit.ts";
+export { createLoadUnit } from "./copy/dump/load-unit.ts";
 export { endpointOf } from "./endpoint.ts";
 export { dmErrors } from "./errors.ts";
 export { type Master, type MasterOptions, startMaster } from "./master/dm-master.ts";

@@ -6,7 +6,7 @@ import { parseSource } from "../config/source-yaml.ts";
 import type { SubtaskConfig } from "../config/subtask-config.ts";
 import { makeSubtasks, parseTask } from "../config/task-yaml.ts";
 import { createCopyUnit } from "../copy/copy-unit.ts";
-import { logsCascades } from "../copy/source.ts";
+import { logsCascades } from "../copy/source/source.ts";
 import { endpointOf } from "../endpoint.ts";
 import { saveScope } from "../live/saved-scopes.ts";
 import { type CheckOptions, checkTask } from "./check-task.ts";

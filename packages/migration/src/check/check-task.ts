@@ -8,11 +8,11 @@ import { type Connection, MysqlConnectionError, MysqlServerError, quoteTable, ty
 import type { SubtaskConfig } from "../config/subtask-config.ts";
 import { doesDump, doesLoad, doesSync } from "../config/task-mode.ts";
 import { parseExtraArguments } from "../copy/core/extra-args.ts";
-import { leanestRowImage, logsEveryCascade } from "../copy/source.ts";
+import { leanestRowImage, logsEveryCascade } from "../copy/source/source.ts";
 import { dmErrors } from "../errors.ts";
 import { routedTables } from "../filter/core/table-selection.ts";
-import { nameFolding, readServerDefaults } from "../sync/server-defaults.ts";
-import { hasStartPosition } from "../sync/start-point.ts";
+import { nameFolding, readServerDefaults } from "../sync/ddl/server-defaults.ts";
+import { hasStartPosition } from "../sync/log/start-point.ts";
 import { isDenied, isMissingTable } from "../target/target-errors.ts";
 import { readBinlogFilter } from "./binlog-filter.ts";
 import { lackingForCopy } from "./core/copy-privileges.ts";

@@ -1,9 +1,9 @@
 /** A change through a MERGE table is logged under that table's name, although the rows are those of its parts. */
 import type { CodedError } from "@skein/base";
 import { quoteTable } from "@skein/mysql";
-import { listTables } from "../copy/source.ts";
+import { listTables } from "../copy/source/source.ts";
 import { dmErrors } from "../errors.ts";
-import { unionParts } from "../sync/core/union-parts.ts";
+import { unionParts } from "../sync/ddl/core/union-parts.ts";
 import { readTables, type Source } from "./source-facts.ts";
 
 /** For the MERGE tables that the task leaves out while it migrates a part of them. */

@@ -2,7 +2,7 @@
 
 import { type Connection, quoteTable } from "@skein/mysql";
 import type { SubtaskConfig } from "../config/subtask-config.ts";
-import { leanestRowImage } from "../copy/source.ts";
+import { leanestRowImage } from "../copy/source/source.ts";
 import { routedTables } from "../filter/core/table-selection.ts";
 import type { CheckProblem } from "./core/report.ts";
 import { rowImageProblems, type TablePair } from "./core/row-images.ts";

@@ -3,7 +3,7 @@ import type { CodedError } from "@skein/base";
 import { type Connection, canonicalCollation, type DdlDialect, mapCollation, quoteIdentifier } from "@skein/mysql";
 import { dmErrors } from "../errors.ts";
 import type { TableSelection } from "../filter/core/table-selection.ts";
-import type { NameFolding } from "../sync/server-defaults.ts";
+import type { NameFolding } from "../sync/ddl/server-defaults.ts";
 import { defaultMetaSchema, metaCollation } from "../target/core/meta-tables.ts";
 
 type Server = Pick<Connection, "query" | "flavor" | "isTiDB">;

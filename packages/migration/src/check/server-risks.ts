@@ -2,11 +2,11 @@
 import type { CodedError } from "@skein/base";
 import { type Connection, type DdlDialect, quoteIdentifier, quoteTable, type TableDefinition } from "@skein/mysql";
 import { hasRowsWithoutTransactions, takesSequences } from "../copy/core/row-rules.ts";
-import { listTables } from "../copy/source.ts";
+import { listTables } from "../copy/source/source.ts";
 import { dmErrors } from "../errors.ts";
 import { selectionOf } from "../filter/core/table-selection.ts";
 import { galeraNode } from "../galera.ts";
-import { commentVersion, readServerDefaults, type ServerDefaults } from "../sync/server-defaults.ts";
+import { commentVersion, readServerDefaults, type ServerDefaults } from "../sync/ddl/server-defaults.ts";
 import { collationRisks, collationsOf } from "./core/collation-risks.ts";
 import { storageRisks } from "./core/storage-risks.ts";
 import { knownCollations, type RoutedSchema } from "./schema-defaults.ts";

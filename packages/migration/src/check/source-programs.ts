@@ -2,7 +2,7 @@
 import type { CodedError } from "@skein/base";
 import { type Connection, quoteTable, quoteText, type TableDefinition } from "@skein/mysql";
 import { dmErrors } from "../errors.ts";
-import { isCascading } from "../sync/core/foreign-key-roles.ts";
+import { isCascading } from "../sync/rows/core/foreign-key-roles.ts";
 
 export interface SourceProgram {
   readonly schema: string;

@@ -4,7 +4,7 @@ import { type GtidSet, MysqlServerError, openBinlogStream, parseGtidSet } from "
 import type { SubtaskConfig } from "../config/subtask-config.ts";
 import { endpointOf } from "../endpoint.ts";
 import { endOfLog } from "../relay/source-log.ts";
-import { positionAtTime } from "../sync/start-time.ts";
+import { positionAtTime } from "../sync/log/start-time.ts";
 import { type CheckProblem, fail, warn } from "./core/report.ts";
 import type { Source } from "./source-facts.ts";
 

@@ -7,7 +7,7 @@ import { dmErrors } from "../errors.ts";
 import { routedTables, selectionOf, type TableSelection } from "../filter/core/table-selection.ts";
 import { loadScopes } from "../live/saved-scopes.ts";
 import { rowsIfThere } from "../live/servers.ts";
-import type { NameFolding } from "../sync/server-defaults.ts";
+import type { NameFolding } from "../sync/ddl/server-defaults.ts";
 import { isMetaTable } from "../target/core/meta-tables.ts";
 import { readRoutedSchemas } from "./schema-defaults.ts";
 import type { Source } from "./source-facts.ts";

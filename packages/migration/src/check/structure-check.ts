@@ -3,12 +3,12 @@
 import { type Connection, quoteIdentifier, quoteTable, type TableDefinition } from "@skein/mysql";
 import type { SubtaskConfig } from "../config/subtask-config.ts";
 import { whereOf } from "../copy/core/extra-args.ts";
-import { logsCascades } from "../copy/source.ts";
+import { logsCascades } from "../copy/source/source.ts";
 import { dmErrors } from "../errors.ts";
 import type { Route } from "../filter/core/router.ts";
 import { routedTables, selectionOf } from "../filter/core/table-selection.ts";
-import { updatingParents } from "../sync/core/foreign-key-roles.ts";
-import { commentVersion, nameFolding, type ServerDefaults } from "../sync/server-defaults.ts";
+import { commentVersion, nameFolding, type ServerDefaults } from "../sync/ddl/server-defaults.ts";
+import { updatingParents } from "../sync/rows/core/foreign-key-roles.ts";
 import { crossShardCascades } from "../target/core/definition-differences.ts";
 import { remoteRowsError } from "../target/remote-tables.ts";
 import { isSkeinServer } from "../target/skein-server.ts";

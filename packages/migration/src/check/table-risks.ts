@@ -2,7 +2,7 @@
 
 import type { CodedError } from "@skein/base";
 import type { Connection, TableDefinition } from "@skein/mysql";
-import { losesJsonTypes } from "../sync/server-defaults.ts";
+import { losesJsonTypes } from "../sync/ddl/server-defaults.ts";
 import type { FilterRisks } from "./core/filter-risks.ts";
 import { regexRisks, unloggedRisks, versionRisks } from "./core/generated-risks.ts";
 import {

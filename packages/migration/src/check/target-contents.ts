@@ -3,7 +3,7 @@
 import { type CodedError, timeLimit, type World } from "@skein/base";
 import { type Connection, MysqlServerError, quoteIdentifier, quoteTable, quoteText } from "@skein/mysql";
 import type { SubtaskConfig } from "../config/subtask-config.ts";
-import { listTables, openSource } from "../copy/source.ts";
+import { listTables, openSource } from "../copy/source/source.ts";
 import { dmErrors } from "../errors.ts";
 import type { Route } from "../filter/core/router.ts";
 import { routedTables, selectionOf } from "../filter/core/table-selection.ts";
@@ -11,7 +11,7 @@ import { splitTables } from "../live/core/scopes.ts";
 import { loadScopes } from "../live/saved-scopes.ts";
 import { globalCheckpoint, hasRows, metaName } from "../live/servers.ts";
 import { tableName } from "../shard/core/group.ts";
-import type { NameFolding } from "../sync/server-defaults.ts";
+import type { NameFolding } from "../sync/ddl/server-defaults.ts";
 import { keysFromOutside, readForeignKeys } from "../target/foreign-keys.ts";
 import { cutoverKey, warningQuery } from "../target/row-warning-store.ts";
 import { refusalIn } from "../target/target-errors.ts";

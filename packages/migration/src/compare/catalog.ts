@@ -1,7 +1,7 @@
 /** Pairs the sources' current tables with the target's, and plans each comparison. */
 import { ignoresForeignKeys, parseCreateTable, quoteTable } from "@skein/mysql";
 import { isSystemSchema } from "../filter/core/table-filter.ts";
-import { hasJsonTable } from "../sync/server-defaults.ts";
+import { hasJsonTable } from "../sync/ddl/server-defaults.ts";
 import { bytesOf, textOf } from "../target/core/meta-tables.ts";
 import { shownTable, tableText } from "../target/core/shown-table.ts";
 import { isStructureChange } from "../target/target-errors.ts";

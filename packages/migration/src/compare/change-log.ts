@@ -14,7 +14,7 @@ import {
   type RowsEvent,
 } from "@skein/mysql";
 import { dmErrors } from "../errors.ts";
-import { LogHistory, xidOf } from "../sync/log-history.ts";
+import { LogHistory, xidOf } from "../sync/log/log-history.ts";
 import { refusalIn } from "../target/target-errors.ts";
 import type { ChangeReader, Changes } from "./core/changes.ts";
 import type { Server } from "./servers.ts";

@@ -11,12 +11,12 @@ import {
   type TableDefinition,
 } from "@skein/mysql";
 import type { ExactDefaults } from "../copy/core/create-text.ts";
-import { readExactDefaults } from "../copy/exact-defaults.ts";
+import { readExactDefaults } from "../copy/source/exact-defaults.ts";
 import { dmErrors } from "../errors.ts";
 import { withoutExtracted } from "../extracted/core/columns.ts";
 import { type Router, withRoutedKeys } from "../filter/core/router.ts";
-import type { PlaceName } from "../sync/core/written-statement.ts";
-import type { NameFolding } from "../sync/server-defaults.ts";
+import type { PlaceName } from "../sync/ddl/core/written-statement.ts";
+import type { NameFolding } from "../sync/ddl/server-defaults.ts";
 import {
   crossShardCascades,
   definitionDifferences,

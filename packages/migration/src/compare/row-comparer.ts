@@ -2,7 +2,7 @@
 
 import { ownTurnOf, TaskGroup } from "@skein/base";
 import { type ByteString, MysqlServerError, parseTextRow } from "@skein/mysql";
-import { streamWhole } from "../copy/whole-values.ts";
+import { streamWhole } from "../copy/source/whole-values.ts";
 import { isStructureChange } from "../target/target-errors.ts";
 import { bySourceKey, type ComparedTable, type Side } from "./core/compared-table.ts";
 import { allOf, type Condition, hasKey, inRange, nextBoundsSql, someKeysSql } from "./core/conditions.ts";

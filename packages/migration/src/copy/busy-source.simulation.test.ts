@@ -8,16 +8,16 @@ import { type Connection, MysqlServerError, type Position, parseCreateTable } fr
 import { Simulation } from "@skein/sim";
 import { expect, test } from "vitest";
 import type { SubtaskConfig } from "../config/subtask-config.ts";
-import { LogOrder } from "../sync/core/log-order.ts";
-import type { CopyWatermarks } from "../sync/tables.ts";
+import { LogOrder } from "../sync/log/core/log-order.ts";
+import type { CopyWatermarks } from "../sync/tables/tables.ts";
 import { replicate } from "../sync/testing/memory-replication.ts";
 import { MemoryLog, rowTexts } from "../sync/testing/memory-source.ts";
 import { type MemoryServer, MemoryTarget } from "../sync/testing/memory-target.ts";
 import { runSeeds, simulatedSubtask } from "../testing/simulations.ts";
 import type { CopyRun } from "./copy-run.ts";
-import { openSnapshot } from "./snapshot.ts";
-import { planSnapshots } from "./snapshot-tables.ts";
-import { endOfLog, lowWatermark, openSource } from "./source.ts";
+import { planSnapshots } from "./rows/snapshot-tables.ts";
+import { openSnapshot } from "./source/snapshot.ts";
+import { endOfLog, lowWatermark, openSource } from "./source/source.ts";
 import { idCount, JoinedHistory, joinedColumns } from "./testing/joined-history.ts";
 import { SimulatedSource } from "./testing/simulated-source.ts";
 

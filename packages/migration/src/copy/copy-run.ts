@@ -12,12 +12,12 @@ import type { CopyStore, CopyTableRow } from "./copy-store.ts";
 import type { ChunkKey } from "./core/chunk-plan.ts";
 import type { TableKind } from "./core/row-rules.ts";
 import { nextState, type TableEvent, type TableState } from "./core/table-state.ts";
-import type { NameChanges } from "./name-changes.ts";
-import type { PreparedShape } from "./prepared-writer.ts";
-import type { RowCondition } from "./row-condition.ts";
-import type { SharedSnapshot } from "./shared-snapshot.ts";
-import type { SourceDefinition } from "./source.ts";
-import type { TargetTablePlace } from "./structures.ts";
+import type { PreparedShape } from "./rows/prepared-writer.ts";
+import type { NameChanges } from "./source/name-changes.ts";
+import type { RowCondition } from "./source/row-condition.ts";
+import type { SharedSnapshot } from "./source/shared-snapshot.ts";
+import type { SourceDefinition } from "./source/source.ts";
+import type { TargetTablePlace } from "./tables/structures.ts";
 
 export const restartsMax = 10;
 

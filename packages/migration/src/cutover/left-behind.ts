@@ -4,7 +4,7 @@ import { listTables, type Pairing, type TablePlace } from "../compare/catalog.ts
 import { nameOf } from "../compare/core/compared-table.ts";
 import type { Server } from "../compare/servers.ts";
 import { selectionOf } from "../filter/core/table-selection.ts";
-import type { PlaceName } from "../sync/core/written-statement.ts";
+import type { PlaceName } from "../sync/ddl/core/written-statement.ts";
 import { textOf } from "../target/core/meta-tables.ts";
 import { keysFromOutside, readForeignKeys } from "../target/foreign-keys.ts";
 import { hiddenKinds } from "./core/privileges.ts";

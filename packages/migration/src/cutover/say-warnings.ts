@@ -3,7 +3,7 @@ import type { Pairing } from "../compare/catalog.ts";
 import { compareDefinition, showTable } from "../compare/definitions.ts";
 import type { SubtaskConfig } from "../config/subtask-config.ts";
 import { createRouter } from "../filter/core/router.ts";
-import { nameFolding, readServerDefaults } from "../sync/server-defaults.ts";
+import { nameFolding, readServerDefaults } from "../sync/ddl/server-defaults.ts";
 import type { RunContext } from "./run-context.ts";
 
 const shownMax = 20;

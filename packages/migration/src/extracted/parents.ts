@@ -1,7 +1,7 @@
 /** Reads the target's parents of a table whose route extracts values. */
 import type { TableDefinition } from "@skein/mysql";
 import { tableName } from "../shard/core/group.ts";
-import type { DdlHandlerOptions } from "../sync/ddl-options.ts";
+import type { DdlHandlerOptions } from "../sync/ddl/ddl-options.ts";
 import { withExtractedColumns } from "./core/columns.ts";
 import { type ExtractedReference, extractedReference } from "./core/references.ts";
 

@@ -14,7 +14,7 @@ import { endpointOf } from "../endpoint.ts";
 import { asCodedError, dmErrors } from "../errors.ts";
 import type { TableSelection } from "../filter/core/table-selection.ts";
 import type { TaskSubtasks } from "../shard/key-collisions.ts";
-import { LogOrder } from "../sync/core/log-order.ts";
+import { LogOrder } from "../sync/log/core/log-order.ts";
 import type { StreamGate, SyncUnit } from "../sync/sync-unit.ts";
 import { openTarget } from "../target/target.ts";
 import type { SyncStatus, Unit } from "../unit.ts";

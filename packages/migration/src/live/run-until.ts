@@ -2,9 +2,9 @@
 import { type Connection, currentPosition, formatPosition, openBinlogStream, type Position } from "@skein/mysql";
 import { endpointOf } from "../endpoint.ts";
 import { dmErrors } from "../errors.ts";
-import { LogOrder } from "../sync/core/log-order.ts";
+import { LogOrder } from "../sync/log/core/log-order.ts";
+import { loggedSeconds, positionAtTime, secondsOf } from "../sync/log/start-time.ts";
 import { sourceSeconds } from "../sync/source-link.ts";
-import { loggedSeconds, positionAtTime, secondsOf } from "../sync/start-time.ts";
 import type { ReplicationOptions } from "./addition.ts";
 import { isPast, parseUntil } from "./core/until.ts";
 import { createGate } from "./gate.ts";

@@ -5,7 +5,7 @@ import type { SubtaskConfig } from "../config/subtask-config.ts";
 import { dmErrors } from "../errors.ts";
 import type { Route } from "../filter/core/router.ts";
 import type { TableSelection } from "../filter/core/table-selection.ts";
-import { isCascading } from "../sync/core/foreign-key-roles.ts";
+import { isCascading } from "../sync/rows/core/foreign-key-roles.ts";
 import type { Split } from "./core/scopes.ts";
 import { addedIdPrefix } from "./saved-scopes.ts";
 import { globalCheckpoint, hasRows, metaName, rowsIfThere } from "./servers.ts";

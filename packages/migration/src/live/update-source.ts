@@ -9,7 +9,7 @@ import { dmErrors } from "../errors.ts";
 import { workerOf } from "../master/core/scheduler.ts";
 import { probeSource } from "../master/source-setup.ts";
 import { subtasksOf } from "../master/stored-configs.ts";
-import { beyondBinlogState } from "../sync/core/binlog-state.ts";
+import { beyondBinlogState } from "../sync/log/core/binlog-state.ts";
 import type { CommonWorkerResponse } from "../wire/messages.ts";
 import { connect, metaName, rowsIfThere } from "./servers.ts";
 import { type Leading, reload } from "./update-task.ts";

@@ -5,7 +5,7 @@
 import { currentPosition, logOwner } from "@skein/mysql";
 import type { Origin, SubtaskConfig } from "../config/subtask-config.ts";
 import { connect } from "../live/servers.ts";
-import { hasStartPosition } from "../sync/start-point.ts";
+import { hasStartPosition } from "../sync/log/start-point.ts";
 import { keys } from "../wire/keys.ts";
 import type { ServiceContext } from "./service-context.ts";
 

@@ -2,7 +2,7 @@
 import { type CodedError, parseDuration } from "@skein/base";
 import type { Message } from "@skein/rpc";
 import { asCodedError, dmErrors } from "../errors.ts";
-import { parseStartTime, startTimeForms } from "../sync/core/start-time-text.ts";
+import { parseStartTime, startTimeForms } from "../sync/log/core/start-time-text.ts";
 import type { CliArgsValue } from "../wire/keys.ts";
 import type { Answer } from "../wire/messages.ts";
 

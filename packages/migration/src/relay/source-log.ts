@@ -19,7 +19,7 @@ import {
 } from "@skein/mysql";
 import type { SourceConfig } from "../config/source-config.ts";
 import { dmErrors } from "../errors.ts";
-import { beyondBinlogState } from "../sync/core/binlog-state.ts";
+import { beyondBinlogState } from "../sync/log/core/binlog-state.ts";
 import type { Landmark } from "../target/checkpoint-store.ts";
 import { readToEnd } from "./read-to-end.ts";
 import type { Segment } from "./segment.ts";

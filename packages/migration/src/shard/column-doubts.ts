@@ -2,7 +2,7 @@
 import { quoteIdentifier, type TableDefinition } from "@skein/mysql";
 import { dmErrors } from "../errors.ts";
 import { mayBeSameText } from "../sync/core/column-defaults.ts";
-import type { DdlHandlerOptions } from "../sync/ddl-options.ts";
+import type { DdlHandlerOptions } from "../sync/ddl/ddl-options.ts";
 import { type TableRef, tableName } from "./core/group.ts";
 import { addedClockColumns, columnOf, fillsAlike, nameOf, readsClock, rezonedColumns } from "./core/structure.ts";
 import type { SourceShards } from "./source-shards.ts";

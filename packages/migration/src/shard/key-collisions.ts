@@ -6,7 +6,7 @@ import type { World } from "@skein/base";
 import { metastoreErrors } from "@skein/metastore";
 import { type ByteString, type Connection, MysqlConnectionError, MysqlServerError, quoteTable, type ResultSet } from "@skein/mysql";
 import type { SubtaskConfig } from "../config/subtask-config.ts";
-import { listTables, openSource, sourceTable } from "../copy/source.ts";
+import { listTables, openSource, sourceTable } from "../copy/source/source.ts";
 import { dmErrors } from "../errors.ts";
 import type { Route } from "../filter/core/router.ts";
 import { routedTables } from "../filter/core/table-selection.ts";

@@ -2,7 +2,7 @@
 import type { World } from "@skein/base";
 import { metastoreErrors } from "@skein/metastore";
 import type { SubtaskConfig } from "../config/subtask-config.ts";
-import { listTables, openSource } from "../copy/source.ts";
+import { listTables, openSource } from "../copy/source/source.ts";
 import { dmErrors } from "../errors.ts";
 import { routedTables, selectionOf } from "../filter/core/table-selection.ts";
 import type { TableRef } from "./core/group.ts";

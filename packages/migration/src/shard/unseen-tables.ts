@@ -1,8 +1,8 @@
 /** An `incremental` task that starts before a DROP DATABASE never sees those of its tables that had no change in between. */
-import { listTables } from "../copy/source.ts";
+import { listTables } from "../copy/source/source.ts";
 import { dmErrors } from "../errors.ts";
-import type { EventPlace } from "../sync/core/log-order.ts";
-import type { DdlHandlerOptions } from "../sync/ddl-options.ts";
+import type { DdlHandlerOptions } from "../sync/ddl/ddl-options.ts";
+import type { EventPlace } from "../sync/log/core/log-order.ts";
 import { type TableRef, tableName } from "./core/group.ts";
 import type { SourceShards } from "./source-shards.ts";
 

@@ -15,7 +15,7 @@ import { binlogWords } from "../shard/core/verdict.ts";
 import { duplicateIn } from "../target/target-errors.ts";
 import { excerpt } from "./core/excerpt.ts";
 import { Operators } from "./core/operators.ts";
-import { keyOf } from "./core/table-key.ts";
+import { keyOf } from "./rows/core/table-key.ts";
 
 export interface OperatorCommand {
   readonly op: "Skip" | "Replace" | "Revert" | "Inject" | "List";

@@ -4,9 +4,9 @@ import { currentPosition, formatPosition, type Position } from "@skein/mysql";
 import type { Target } from "../target/target.ts";
 import { unreachableBlocker } from "../target/unreachable-blocker.ts";
 import type { Blocker, SyncStatus } from "../unit.ts";
-import type { Applier } from "./applier.ts";
 import { LagMeter } from "./core/lag.ts";
-import type { LogOrder } from "./core/log-order.ts";
+import type { LogOrder } from "./log/core/log-order.ts";
+import type { Applier } from "./rows/applier.ts";
 import { type SourceLink, sourceSeconds } from "./source-link.ts";
 
 type Positions = Pick<Applier, "applied" | "flushed" | "oldestPendingMs">;

@@ -4,8 +4,8 @@ import type { SubtaskConfig } from "../config/subtask-config.ts";
 import { endpointOf } from "../endpoint.ts";
 import { lenientMode } from "../target/core/strictness.ts";
 import { type Target, type TargetConfig } from "../target/target.ts";
-import type { ApplierOptions } from "./applier.ts";
-import { readCollationNames, readServerDefaults, type ServerDefaults } from "./server-defaults.ts";
+import { readCollationNames, readServerDefaults, type ServerDefaults } from "./ddl/server-defaults.ts";
+import type { ApplierOptions } from "./rows/applier.ts";
 
 /** Properties reported by the source server. */
 interface SourceFacts {

@@ -1,15 +1,15 @@
 /** Statements of the log: each runs alone, and what it changed is in the checkpoint before anything follows (SPEC.md S9). */
 import type { Position, QueryEvent, TrackedChange } from "@skein/mysql";
 import type { CheckpointStore } from "../target/checkpoint-store.ts";
-import type { Applier } from "./applier.ts";
 import { excerpt } from "./core/excerpt.ts";
-import type { EventPlace, LogOrder } from "./core/log-order.ts";
-import type { PositionGuard } from "./core/position-guard.ts";
-import { DdlHandler } from "./ddl.ts";
-import type { DdlHandlerOptions } from "./ddl-options.ts";
+import { DdlHandler } from "./ddl/ddl.ts";
+import type { DdlHandlerOptions } from "./ddl/ddl-options.ts";
 import type { StatementAtHand } from "./error-commands.ts";
+import type { EventPlace, LogOrder } from "./log/core/log-order.ts";
+import type { PositionGuard } from "./log/core/position-guard.ts";
 import type { Progress } from "./progress.ts";
-import type { Structures } from "./structures.ts";
+import type { Applier } from "./rows/applier.ts";
+import type { Structures } from "./tables/structures.ts";
 
 export interface StatementsOptions {
   readonly ddl: Omit<DdlHandlerOptions, "beforeExecute" | "applied" | "places">;

@@ -7,7 +7,7 @@ import { serveSimulated } from "@skein/mysql/testing";
 import { Simulation } from "@skein/sim";
 import { expect, test } from "vitest";
 import { runSeeds, simulatedSubtask } from "../testing/simulations.ts";
-import { LogOrder } from "./core/log-order.ts";
+import { LogOrder } from "./log/core/log-order.ts";
 import { Progress } from "./progress.ts";
 import { SourceLink } from "./source-link.ts";
 

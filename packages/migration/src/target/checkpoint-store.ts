@@ -9,7 +9,7 @@
 import { type Connection, type GtidSet, type Position, parseGtidSet } from "@skein/mysql";
 import { dmErrors } from "../errors.ts";
 import type { GaleraMark } from "../galera.ts";
-import type { AlteredTable } from "../sync/core/altered-tables.ts";
+import type { AlteredTable } from "../sync/guards/core/altered-tables.ts";
 import { createCheckpointTables, metaTable, textLiteral, textOf } from "./core/meta-tables.ts";
 import type { Target } from "./target.ts";
 

@@ -1,5 +1,5 @@
 import type { Pool } from "@skein/mysql";
-import type { ForeignKeyLink } from "../sync/core/foreign-key-roles.ts";
+import type { ForeignKeyLink } from "../sync/rows/core/foreign-key-roles.ts";
 import { textOf } from "./core/meta-tables.ts";
 
 /** All of the server's, with tables as `nameOf` calls them. `decode`: for a connection that is not in "bytes" mode. */

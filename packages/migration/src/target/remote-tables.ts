@@ -4,7 +4,7 @@
  */
 import { type Connection, quoteTable, type TableDefinition } from "@skein/mysql";
 import { dmErrors } from "../errors.ts";
-import { supportedEngine } from "../sync/server-defaults.ts";
+import { supportedEngine } from "../sync/ddl/server-defaults.ts";
 
 type Server = Pick<Connection, "query">;
 

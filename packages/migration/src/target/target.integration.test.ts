@@ -2,7 +2,7 @@ import { nodeWorld, Secret } from "@skein/base";
 import { openConnection, parseCreateTable, parseGtidSet } from "@skein/mysql";
 import { type DatabaseServer, startMariadb, startMysql } from "@skein/servers";
 import { afterAll, beforeAll, describe, expect, test } from "vitest";
-import { raiseCounter } from "../copy/structures.ts";
+import { raiseCounter } from "../copy/tables/structures.ts";
 import { createCheckpointStore } from "./checkpoint-store.ts";
 import { removeMeta } from "./meta-schema.ts";
 import { openTarget, type TargetConfig } from "./target.ts";

@@ -8,7 +8,7 @@ import { type LiveComparison, openLiveComparison } from "../compare/live-compari
 import { createServers, type Servers } from "../compare/servers.ts";
 import type { SubtaskConfig } from "../config/subtask-config.ts";
 import { dmErrors } from "../errors.ts";
-import { positionAtTime } from "../sync/start-time.ts";
+import { positionAtTime } from "../sync/log/start-time.ts";
 import { openTarget, type Target } from "../target/target.ts";
 import type { SyncStatus } from "../unit.ts";
 import { type Counts, checkpointStatements, loadCheckpoint, loadPending } from "./checkpoint.ts";

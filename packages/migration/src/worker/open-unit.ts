@@ -3,13 +3,13 @@
 import { openConnection, quoteIdentifier, quoteTable, quoteText } from "@skein/mysql";
 import { loadCopyState } from "../copy/copy-store.ts";
 import { createCopyUnit } from "../copy/copy-unit.ts";
-import { createDumpUnit } from "../copy/dump-unit.ts";
-import { createLoadUnit } from "../copy/load-unit.ts";
+import { createDumpUnit } from "../copy/dump/dump-unit.ts";
+import { createLoadUnit } from "../copy/dump/load-unit.ts";
 import { endpointOf } from "../endpoint.ts";
 import { dmErrors } from "../errors.ts";
 import { openReplication } from "../live/replication.ts";
 import { Supervisor } from "../live/supervisor.ts";
-import { hasStartPosition } from "../sync/start-point.ts";
+import { hasStartPosition } from "../sync/log/start-point.ts";
 import { createSyncUnit } from "../sync/sync-unit.ts";
 import { codedTargetError, isMissingTable } from "../target/target-errors.ts";
 import type { Unit } from "../unit.ts";

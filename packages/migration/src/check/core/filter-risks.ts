@@ -8,8 +8,8 @@ import { disputedColumns, plainUseOf } from "../../expression/core/disputed-colu
 import { mayReadColumn, ruleExpressions, ruleText } from "../../expression/core/rule-text.ts";
 import { nearestCollation } from "../../expression/core/values.ts";
 import { createEventFilter, type EventFilter, rowEvents } from "../../filter/core/event-filter.ts";
-import { isCascading } from "../../sync/core/foreign-key-roles.ts";
-import type { PlaceName } from "../../sync/core/written-statement.ts";
+import type { PlaceName } from "../../sync/ddl/core/written-statement.ts";
+import { isCascading } from "../../sync/rows/core/foreign-key-roles.ts";
 
 /** `existing` is null if the target has no such table yet. */
 export type FilterRisks = (source: TableDefinition, existing: TableDefinition | null, logsCascades: boolean) => CodedError[];

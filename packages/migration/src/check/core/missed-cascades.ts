@@ -7,7 +7,7 @@
 import type { CodedError } from "@skein/base";
 import { findColumn, isNoPad, quoteIdentifier, quoteTable, type TableDefinition } from "@skein/mysql";
 import { dmErrors } from "../../errors.ts";
-import { type ForeignKeyLink, isCascading } from "../../sync/core/foreign-key-roles.ts";
+import { type ForeignKeyLink, isCascading } from "../../sync/rows/core/foreign-key-roles.ts";
 import { hasRowKey } from "./structure.ts";
 
 export type DeleteLink = Omit<ForeignKeyLink, "onUpdate">;

@@ -11,7 +11,7 @@ import {
   type TableDefinition,
 } from "@skein/mysql";
 import { dmErrors } from "../../errors.ts";
-import { isCascading } from "../../sync/core/foreign-key-roles.ts";
+import { isCascading } from "../../sync/rows/core/foreign-key-roles.ts";
 import { hasDoubtfulLiteral, mayHideEmoji } from "../../target/core/emoji.ts";
 import { hasOtherRules } from "./collation-risks.ts";
 import { losesPadding, mentions } from "./dependencies.ts";

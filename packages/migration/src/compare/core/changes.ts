@@ -13,7 +13,7 @@ import {
   type TableMap,
 } from "@skein/mysql";
 import { isCounterAlter } from "../../copy/core/own-alter-text.ts";
-import { foldedKeyOf } from "../../sync/core/table-key.ts";
+import { foldedKeyOf } from "../../sync/rows/core/table-key.ts";
 import type { Pairing } from "../catalog.ts";
 import { type ComparedTable, nameOf, type Side, type SideColumn } from "./compared-table.ts";
 import { normalized, type RowKey } from "./rows.ts";

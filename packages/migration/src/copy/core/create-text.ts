@@ -3,7 +3,7 @@
  * does not model. Names are routed, and details that the servers omit are added.
  */
 import { type ColumnDefinition, outlineStatement, quoteIdentifier, quoteText, schemaOfName, type TableDefinition } from "@skein/mysql";
-import { type NameRoutes, type PlaceName, writtenStatement } from "../../sync/core/written-statement.ts";
+import { type NameRoutes, type PlaceName, writtenStatement } from "../../sync/ddl/core/written-statement.ts";
 import { withoutNextNumber } from "./counter-text.ts";
 
 export interface CreateTextOptions {

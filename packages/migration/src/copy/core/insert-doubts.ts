@@ -11,7 +11,7 @@ import {
   type TableDefinition,
 } from "@skein/mysql";
 import { bytesOf, textOf } from "../../target/core/meta-tables.ts";
-import { insertedColumns, subjectOf } from "./split-sql.ts";
+import { insertedColumns, subjectOf } from "../dump/core/split-sql.ts";
 
 interface FileTable {
   readonly schema: string;

@@ -1,6 +1,6 @@
 /** Servers round the default of a FLOAT to six digits at every ALTER. One that only the target runs must set it again. */
 import { quoteIdentifier, quoteTable } from "@skein/mysql";
-import type { PlaceName } from "../../sync/core/written-statement.ts";
+import type { PlaceName } from "../../sync/ddl/core/written-statement.ts";
 import type { ExactDefaults } from "./create-text.ts";
 
 /** Clauses for the end of an ALTER, each after a comma. */

@@ -1,6 +1,6 @@
 /** What every kind of dump folder does when a worker wakes after its successor has begun. */
 import { expect } from "vitest";
-import { type DumpFolder, readWhole } from "../dump-folder.ts";
+import { type DumpFolder, readWhole } from "../dump/dump-folder.ts";
 
 export async function expectEarlierClaimRefused(folder: DumpFolder): Promise<void> {
   const [begun, next] = ["d.t.0.sql", "d.t.1.sql"];

@@ -3,7 +3,7 @@
 import { comparePositions, type GtidSet, gtidSetHas, type Position, parseBinlogFileName, parseGtidSet } from "@skein/mysql";
 import type { SubtaskConfig } from "../../config/subtask-config.ts";
 import { dmErrors } from "../../errors.ts";
-import { parseStartTime } from "../../sync/core/start-time-text.ts";
+import { parseStartTime } from "../../sync/log/core/start-time-text.ts";
 import { stepsOf } from "../../worker/core/subtask.ts";
 
 export type Until = { readonly by: "time" } | { readonly by: "file" | "gtid"; readonly position: Position };

@@ -1,6 +1,6 @@
 /** The target repeats cascades by itself, which gives the source's result only if the joined tables' changes arrive in their order. */
 import type { DdlStatement, ReferencesSpec } from "@skein/mysql";
-import { foreignKeyRoles, takesPartInCascades } from "../../sync/core/foreign-key-roles.ts";
+import { foreignKeyRoles, takesPartInCascades } from "../../sync/rows/core/foreign-key-roles.ts";
 import { type Member, type TableRef, tableName } from "./group.ts";
 
 /**

@@ -1,6 +1,6 @@
 /** What one clause of an ALTER TABLE means for the table that shards are merged into. */
 import type { AlterChange, ColumnDefinition, DdlStatement } from "@skein/mysql";
-import { getsNullDocument } from "../../sync/core/alter-for-mariadb.ts";
+import { getsNullDocument } from "../../sync/ddl/core/alter-for-mariadb.ts";
 import {
   columnOf,
   hasIndex,

@@ -9,7 +9,7 @@
 import { type ColumnDefinition, typeFacts } from "@skein/mysql";
 import { dmErrors } from "../../errors.ts";
 import { defaultValue } from "../../sync/core/column-defaults.ts";
-import { keyOf } from "../../sync/core/table-key.ts";
+import { keyOf } from "../../sync/rows/core/table-key.ts";
 import type { Change } from "./change.ts";
 import { awaitedBy, decide, rivalsOf, sameAs, type Waiter } from "./decide.ts";
 import {

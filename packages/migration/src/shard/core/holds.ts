@@ -11,8 +11,8 @@
  */
 import { type Position, parseGtidSet } from "@skein/mysql";
 import { lowerPosition } from "../../copy/core/lower-position.ts";
-import type { EventPlace, LogOrder } from "../../sync/core/log-order.ts";
 import type { OperatorKind } from "../../sync/core/operators.ts";
+import type { EventPlace, LogOrder } from "../../sync/log/core/log-order.ts";
 import type { StatementPlace, TableRef } from "./group.ts";
 
 /** The statement that a table is held for: its own, or that of a table that it was renamed from or created like. */

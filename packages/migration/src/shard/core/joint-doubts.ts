@@ -1,7 +1,7 @@
 /** Ways in which one run of a statement in the target may not do what the shards' own runs did. */
 
 import type { ForeignKeyDefinition } from "@skein/mysql";
-import { isCascading } from "../../sync/core/foreign-key-roles.ts";
+import { isCascading } from "../../sync/rows/core/foreign-key-roles.ts";
 import { partitionBounds } from "../../target/core/partition-bounds.ts";
 import { sameAs } from "./decide.ts";
 import type { AlterRequest, Group, Request } from "./group.ts";

@@ -3,9 +3,9 @@
  * never have reached the target, so that the removal would hit another's.
  */
 import type { Row } from "@skein/mysql";
-import type { NetChanges } from "../../sync/core/net-changes.ts";
-import type { PlanColumn } from "../../sync/core/plan-column.ts";
-import type { TablePlan } from "../../sync/core/table-plan.ts";
+import type { NetChanges } from "../../sync/rows/core/net-changes.ts";
+import type { PlanColumn } from "../../sync/rows/core/plan-column.ts";
+import type { TablePlan } from "../../sync/rows/core/table-plan.ts";
 import type { KeyValues } from "./key-values.ts";
 
 interface Write {

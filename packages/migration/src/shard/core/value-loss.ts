@@ -13,8 +13,8 @@ import {
   type TableDefinition,
   typeFacts,
 } from "@skein/mysql";
-import { isCascading } from "../../sync/core/foreign-key-roles.ts";
-import { dropsUnlisted } from "../../sync/core/row-set-effects.ts";
+import { dropsUnlisted } from "../../sync/ddl/core/row-set-effects.ts";
+import { isCascading } from "../../sync/rows/core/foreign-key-roles.ts";
 import { dropsDuplicates, followsRow, retiredBy } from "./change.ts";
 import { columnOf, fillsAlike, hasKey, holds, nameOf, readsClock } from "./structure.ts";
 

@@ -1,9 +1,9 @@
 import { type Position, parseGtidSet, parsePosition } from "@skein/mysql";
 import { describe, expect, test } from "vitest";
+import { horizonStepBytes, horizonStepTransactions, LogOrder } from "../log/core/log-order.ts";
+import { PositionGuard } from "../log/core/position-guard.ts";
 import { LagMeter } from "./lag.ts";
-import { horizonStepBytes, horizonStepTransactions, LogOrder } from "./log-order.ts";
 import { Operators } from "./operators.ts";
-import { PositionGuard } from "./position-guard.ts";
 
 const at = (offset: number, file = "bin.000001"): Position => ({ file, offset, gtidSet: null });
 const event = (offset: number, file?: string) => ({ start: at(offset, file), end: at(offset, file), gtid: null });

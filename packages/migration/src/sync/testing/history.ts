@@ -7,11 +7,11 @@ import type { DatabaseServer } from "@skein/servers";
 import { expect } from "vitest";
 import type { SubtaskConfig } from "../../config/subtask-config.ts";
 import { createCopyUnit } from "../../copy/copy-unit.ts";
-import { createDumpUnit } from "../../copy/dump-unit.ts";
-import { createLoadUnit } from "../../copy/load-unit.ts";
+import { createDumpUnit } from "../../copy/dump/dump-unit.ts";
+import { createLoadUnit } from "../../copy/dump/load-unit.ts";
 import { endpointOf } from "../../endpoint.ts";
 import { testSubtask } from "../../testing/subtask.ts";
-import type { CopyWatermarks } from "../tables.ts";
+import type { CopyWatermarks } from "../tables/tables.ts";
 import { comparedWarnings, expectEqual, never, start, synced, world } from "./running-unit.ts";
 
 export interface History {

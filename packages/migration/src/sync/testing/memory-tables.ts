@@ -6,11 +6,11 @@ import { createEventFilter } from "../../filter/core/event-filter.ts";
 import { createRouter } from "../../filter/core/router.ts";
 import { createTableFilter } from "../../filter/core/table-filter.ts";
 import type { Target } from "../../target/target.ts";
-import { foreignKeyRoles } from "../core/foreign-key-roles.ts";
-import type { LogOrder } from "../core/log-order.ts";
-import type { LogReaderOptions } from "../log-reader.ts";
-import { type CopyWatermarks, type TableState, Tables } from "../tables.ts";
-import { TargetDefinitions } from "../target-definitions.ts";
+import type { LogOrder } from "../log/core/log-order.ts";
+import type { LogReaderOptions } from "../log/log-reader.ts";
+import { foreignKeyRoles } from "../rows/core/foreign-key-roles.ts";
+import { type CopyWatermarks, type TableState, Tables } from "../tables/tables.ts";
+import { TargetDefinitions } from "../tables/target-definitions.ts";
 import type { MemoryRowsEvent } from "./memory-source.ts";
 
 const decode: RowDecoder["decode"] = (event) => [...(event as MemoryRowsEvent).rows];

@@ -8,7 +8,7 @@ import { endpointOf } from "../../endpoint.ts";
 import type { TaskSubtasks } from "../../shard/key-collisions.ts";
 import { plainStart } from "../../testing/subtask.ts";
 import { createSyncUnit, type SyncUnit } from "../sync-unit.ts";
-import type { CopyWatermarks } from "../tables.ts";
+import type { CopyWatermarks } from "../tables/tables.ts";
 
 export const world = nodeWorld();
 export const never: AbortSignal = new AbortController().signal;

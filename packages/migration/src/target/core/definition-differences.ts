@@ -27,7 +27,7 @@ import {
 } from "@skein/mysql";
 import { mentions } from "../../check/core/dependencies.ts";
 import type { Router } from "../../filter/core/router.ts";
-import { isCascading } from "../../sync/core/foreign-key-roles.ts";
+import { isCascading } from "../../sync/rows/core/foreign-key-roles.ts";
 import { hasEmoji } from "./emoji.ts";
 import { hashedPartitions, partitionBounds } from "./partition-bounds.ts";
 import { maskRemotePassword } from "./remote-password.ts";

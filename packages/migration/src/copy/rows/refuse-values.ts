@@ -1,0 +1,149 @@
+/** Stops a copy or a load at a value that the target would change without an error. */
+import {
+  type ColumnDefinition,
+  encodingOf,
+  parseTextRow,
+  quoteTable,
+  type RowPacketBatch,
+  type TableDefinition,
+  typeFacts,
+} from "@skein/mysql";
+import { dmErrors } from "../../errors.ts";
+import { hasLongTimestamps } from "../../sync/ddl/server-defaults.ts";
+import { textOf } from "../../target/core/meta-tables.ts";
+import { changesValue, hasHiddenDigits, replacesNull, shortTimestampMax, valuesNotHeld } from "../../target/core/strictness.ts";
+import type { CopyRun, CopyTable } from "../copy-run.ts";
+import { listedColumns } from "../core/insert-doubts.ts";
+import { insertedColumns, insertedRows } from "../dump/core/split-sql.ts";
+import type { TargetTablePlace } from "../tables/structures.ts";
+
+type Batches = AsyncIterable<RowPacketBatch>;
+type Servers = Pick<CopyRun, "flavor" | "target">;
+
+interface ValueCheck {
+  /** Rows whose text does not match pass unread. */
+  readonly trace: RegExp;
+  readonly refuse: (value: string | null) => void;
+}
+
+type ChecksOf = (column: ColumnDefinition, there: ColumnDefinition) => ValueCheck[];
+
+export function refusingValues(run: CopyRun, table: CopyTable, place: TargetTablePlace, batches: Batches): Batches {
+  const { fields } = place.columns;
+  const name = quoteTable(table.schema, table.table);
+  const check = rowCheck(fields, place.definition, (column, there) => [
+    ...familyChecks(run, name)(column, there),
+    ...floatChecks(column, there, name),
+  ]);
+  if (check === null) return batches;
+  return (async function* () {
+    for await (const batch of batches) {
+      const { bytes, starts, ends, count } = batch;
+      const suspects = check.trace.test(bytes.toString("latin1", starts[0], ends[count - 1])) ? count : 0;
+      for (let row = 0; row < suspects; row++)
+        check.refuse(parseTextRow(bytes, starts[row] as number, ends[row] as number, fields.length, "latin1"));
+      yield batch;
+    }
+  })();
+}
+
+/** Returns a check for each INSERT of a table's dump files; null if the target holds all its values. */
+export function insertRefusal(servers: Servers, source: TableDefinition, target: TableDefinition): ((statement: string) => void) | null {
+  const ofFamily = familyChecks(servers, quoteTable(source.schema, source.name));
+  const checksOf: ChecksOf = (column, there) => [
+    ...ofFamily(column, there),
+    ...typeChecks(column, there),
+    ...charsetChecks(column, there),
+    ...(hasLongTimestamps(servers.target) ? [] : timestampChecks(column, there)),
+    ...(servers.target.flavor === "mariadb" ? bitChecks(column, there) : []),
+  ];
+  const whole = rowCheck(source.columns, target, checksOf);
+  if (whole === null) return null;
+  const columnOf = (name: string) => source.columns.find((column) => column.name.toLowerCase() === textOf(name).toLowerCase()) ?? null;
+  return (statement) => {
+    if (!whole.trace.test(statement)) return;
+    const check = rowCheck(insertedColumns(statement)?.map(columnOf) ?? listedColumns(source), target, checksOf);
+    for (const row of insertedRows(statement)) check?.refuse(row);
+  };
+}
+
+function rowCheck(fields: readonly (ColumnDefinition | null)[], target: TableDefinition, checksOf: ChecksOf) {
+  const byName = new Map(target.columns.map((column) => [column.name.toLowerCase(), column]));
+  const checks = fields.flatMap((column, at) => {
+    const there = column && byName.get(column.name.toLowerCase());
+    return column && there ? checksOf(column, there).map((check) => ({ ...check, at })) : [];
+  });
+  if (checks.length === 0) return null;
+  return {
+    trace: new RegExp([...new Set(checks.map(({ trace }) => trace.source))].join("|")),
+    refuse(row: readonly (string | null)[]): void {
+      for (const { at, refuse } of checks) refuse(row[at] ?? null);
+    },
+  };
+}
+
+function valueCheck(trace: RegExp, isRefused: (value: string | null) => boolean, errorOf: (value: string | null) => Error): ValueCheck {
+  return {
+    trace,
+    refuse: (value) => {
+      if (isRefused(value)) throw errorOf(value);
+    },
+  };
+}
+
+function familyChecks({ flavor, target }: Servers, table: string): ChecksOf {
+  const dialect = target.isTiDB ? "tidb" : target.flavor;
+  return (column, there) => {
+    const values = dialect === flavor ? null : valuesNotHeld(column, there, dialect);
+    if (values === null) return [];
+    return [
+      valueCheck(
+        values.trace,
+        (value) => values.has(value ?? ""),
+        () => dmErrors.valueNotInMysql([table, column.name]),
+      ),
+    ];
+  };
+}
+
+/** What `lostDigits` asks the source in a copy. */
+function typeChecks(column: ColumnDefinition, there: ColumnDefinition): ValueCheck[] {
+  const changes = changesValue(column, there);
+  const errorOf = (value: string | null) => dmErrors.valueChanged([there.name, value ?? "NULL"]);
+  return [
+    ...(changes === null ? [] : [valueCheck(/^/, changes, errorOf)]),
+    ...(column.nullable && replacesNull(column, there) ? [valueCheck(/NULL|null/, (value) => value === null, errorOf)] : []),
+  ];
+}
+
+/** Even a column of the same type may not hold the values. `lostDigits` would scan the table once more for each. */
+function floatChecks({ type: own }: ColumnDefinition, { name, type: there }: ColumnDefinition, table: string): ValueCheck[] {
+  if (![own, there].every((type) => typeFacts[type.name].family === "float" && type.decimals !== undefined)) return [];
+  const errorOf = (value: string | null) => dmErrors.valueChanged([name, `${value} of ${table}`]);
+  return [valueCheck(/^/, (value) => hasHiddenDigits(Number(value), own, there), errorOf)];
+}
+
+/** A dump does not say whether its server had times after 2038. */
+function timestampChecks({ type: own }: ColumnDefinition, { name, type: there }: ColumnDefinition): ValueCheck[] {
+  if (own.name !== "timestamp" || there.name !== "timestamp") return [];
+  const late = /(?:203[89]|20[4-9]\d|210\d)-\d\d-\d\d /;
+  const isRefused = (value: string | null) => value !== null && late.test(value) && value > shortTimestampMax;
+  return [valueCheck(late, isRefused, (value) => dmErrors.valueChanged([name, `${value}`]))];
+}
+
+/** A dump has a BIT as bytes, which MariaDB reads as digits. */
+function bitChecks({ type: own }: ColumnDefinition, { name, type: there }: ColumnDefinition): ValueCheck[] {
+  if (own.name !== "bit" || !/^(?:integer|decimal|float)$/.test(typeFacts[there.name].family)) return [];
+  const errorOf = () => dmErrors.valueChanged([name, "of a dump file: a load does not convert BIT to a number"]);
+  return [valueCheck(/^/, (value) => value !== null, errorOf)];
+}
+
+/** A dump does not say which charset its text has, so the target would take the bytes for text in its own. */
+function charsetChecks({ type: own }: ColumnDefinition, { name, type: there }: ColumnDefinition): ValueCheck[] {
+  const { family } = typeFacts[own.name];
+  const charsets = [own.charset ?? "binary", there.charset ?? "binary"].map(encodingOf);
+  if ((family !== "text" && family !== "members") || charsets[0] === charsets[1] || charsets.includes("binary")) return [];
+  const differing = charsets.some((charset) => /^(?:ucs2|utf16|utf32)/.test(charset)) ? /[^]/ : /[\x80-\xff]/;
+  const errorOf = () => dmErrors.valueChanged([name, `of a dump file: a load does not convert ${own.charset} to ${there.charset}`]);
+  return [valueCheck(differing, (value) => differing.test(value ?? ""), errorOf)];
+}

@@ -1,0 +1,52 @@
+/**
+ * ALTER IGNORE TABLE … ADD UNIQUE keeps the first of the rows that share a value, and logs nothing about the others. In a table
+ * without a key, the target's first row need not be the source's.
+ */
+
+import { quoteIdentifier, quoteTable, type TableDefinition } from "@skein/mysql";
+import { dmErrors } from "../../../errors.ts";
+import { bytesOf } from "../../../target/core/meta-tables.ts";
+import { isMissingColumn, isMissingTable } from "../../../target/target-errors.ts";
+import type { DdlHandlerOptions } from "../ddl-options.ts";
+import { lacksOrder } from "./row-numbers.ts";
+
+const comparedRowsMax = 1_000_000;
+
+/** Call before the statement, and the result after it: that throws 36061 if the source still has a row that the target dropped. */
+export async function watchDroppedRows(
+  { source, target, router }: Pick<DdlHandlerOptions, "source" | "target" | "router">,
+  sql: string,
+  table: TableDefinition | undefined,
+  signal: AbortSignal,
+): Promise<(() => Promise<void>) | null> {
+  if (table === undefined || !/\bALTER\s+(?:ONLINE\s+)?IGNORE\b/i.test(sql) || !lacksOrder(table)) return null;
+  const values = table.columns.map(({ name }) => `COALESCE(HEX(CONCAT(${quoteIdentifier(name)})),'-')`);
+  const digestsOf = (schema: string, name: string) =>
+    `SELECT LEFT(MD5(CONCAT_WS(',',${values.join()})),16) FROM ${quoteTable(schema, name)} LIMIT ${comparedRowsMax}`;
+  const route = router.route(table.schema, table.name);
+  const inTarget = () => digests(target.query(bytesOf(digestsOf(route.schema, route.table)), signal));
+  const before = await inTarget();
+  return async () => {
+    const kept = await inTarget();
+    const dropped = [...before].filter((digest) => !kept.has(digest));
+    if (dropped.length === 0) return;
+    const inSource = await digests((await source()).query(digestsOf(table.schema, table.name), signal));
+    if (!dropped.some((digest) => inSource.has(digest))) return;
+    throw dmErrors.ddlJob(
+      [`ALTER IGNORE TABLE ${table.schema}.${table.name}`],
+      new Error(
+        "the target kept different duplicates from the source; correct its rows by hand and resume, or stop the task, empty the target's tables, and start it with --remove-meta",
+      ),
+    );
+  };
+}
+
+/** Empty if the table has other columns or another name by now. */
+async function digests(answer: Promise<{ readonly rows: readonly (readonly unknown[])[] }>): Promise<Set<unknown>> {
+  try {
+    return new Set((await answer).rows.map(([digest]) => digest));
+  } catch (error) {
+    if (isMissingTable(error) || isMissingColumn(error)) return new Set();
+    throw error;
+  }
+}

@@ -1,0 +1,219 @@
+/** Rows that a filter, a skip or a change of the task has left in the target and not in the source. */
+import { type DatabaseServer } from "@skein/servers";
+import { afterAll, beforeAll, expect, test } from "vitest";
+import { catchUp, prepare } from "../../testing/history.ts";
+import { startLeanServers } from "../../testing/lean-servers.ts";
+import { comparedWarnings, start, synced } from "../../testing/running-unit.ts";
+
+const servers = new AsyncDisposableStack();
+let mariadb: DatabaseServer;
+let other: DatabaseServer;
+let mysql: DatabaseServer;
+let mysql8: DatabaseServer;
+beforeAll(async () => {
+  ({ mariadb, other, mysql, mysql8 } = await startLeanServers(servers, "mariadb", "other", "mysql", "mysql8"));
+});
+afterAll(() => servers.disposeAsync());
+
+const ruleFor = (events: string[], action: "Ignore" | "Error") => ({
+  schemaPattern: "d",
+  tablePattern: "t",
+  events,
+  sqlPatterns: [],
+  action,
+});
+
+test.each([
+  ["ALTER TABLE t DROP PRIMARY KEY, ADD id INT AUTO_INCREMENT PRIMARY KEY", /36061.*other numbers/],
+  ["ALTER TABLE t MODIFY n INT AUTO_INCREMENT UNIQUE", /36061.*other numbers/],
+  ["ALTER IGNORE TABLE t ADD UNIQUE (v)", /36061.*other duplicates/],
+  ["SET sql_mode = ''; ALTER TABLE t MODIFY s VARCHAR(3)", /10006.*column 's'/],
+  ["SET sql_mode = ''; ALTER TABLE t MODIFY s VARCHAR(20)", null],
+  ["SET sql_mode = ''; ALTER TABLE t MODIFY s VARCHAR(70000)", null],
+  ["ALTER IGNORE TABLE t ADD CHECK (k > 1)", /36061.*break the new rule/],
+  ["ALTER TABLE t MODIFY k INT AUTO_INCREMENT", null],
+  ["ALTER IGNORE TABLE t ADD KEY (v)", null],
+])("a row that a filter has kept is not changed by %s", async (alter, problem) => {
+  const copied = "CREATE TABLE t (k INT PRIMARY KEY, v INT, n INT, s VARCHAR(9)); INSERT t VALUES (1, 5, NULL, 'abcdefgh')";
+  const logged = `DELETE FROM t; INSERT t VALUES (2, 5, NULL, 'a'); ${alter}`;
+  const migration = catchUp({ ...(await prepare(mariadb, other, { copied, logged })), filters: [ruleFor(["delete"], "Ignore")] });
+  await (problem === null ? migration : expect(migration).rejects.toThrow(problem));
+  expect(await other.sql("SELECT k, n, s FROM d.t ORDER BY k")).toEqual([
+    { k: "1", n: null, s: "abcdefgh" },
+    { k: "2", n: null, s: "a" },
+  ]);
+});
+
+test("nor is it deleted with a value that the partitions no longer list", async () => {
+  const copied = "CREATE TABLE t (k INT PRIMARY KEY) PARTITION BY LIST (k) (PARTITION p VALUES IN (1, 2)); INSERT t VALUES (1)";
+  const logged = "DELETE FROM t; ALTER TABLE t REORGANIZE PARTITION p INTO (PARTITION p VALUES IN (2))";
+  const config = { ...(await prepare(mariadb, other, { copied, logged })), filters: [ruleFor(["delete"], "Ignore")] };
+  await expect(catchUp(config)).rejects.toThrow(/36061.*no longer listed/);
+});
+
+test("an operator's statement passes the filter that stopped the task, but has to name a migrated table", async () => {
+  const usual = await prepare(mariadb, other, { copied: "CREATE TABLE t (id INT PRIMARY KEY, x INT)", logged: "ALTER TABLE t DROP x" });
+  const config = { ...usual, filters: [ruleFor(["drop column"], "Error")], blockAllowList: { ...usual.blockAllowList, doDbs: ["d"] } };
+  for (const [error, instead] of [
+    [/36015/, "ALTER TABLE typo.t DROP x"],
+    [/36061.*`typo`.`t`, which the task does not migrate/, "RENAME TABLE d.t TO archive.t"],
+    [/36061.*`archive`.`t`, which the task does not migrate/, "ALTER TABLE d.t DROP x"],
+  ] as const) {
+    const stopped = start(config);
+    expect((await stopped.ended).error).toMatchObject({ message: expect.stringMatching(error) });
+    await stopped.unit.handleError({ op: "Replace", binlogPos: "", sqls: [instead] });
+  }
+  await catchUp({ ...config, blockAllowList: usual.blockAllowList });
+  expect(await other.sql("SHOW COLUMNS FROM d.t")).toHaveLength(1);
+});
+
+test.each([
+  ["SET sql_mode = ''; ALTER", /10006.*column 's'/],
+  ["ALTER IGNORE", /36061.*break the new rule/],
+])("rows that an ignored TRUNCATE has kept are not cut by %s", async (alter, problem) => {
+  const copied = "CREATE TABLE t (k INT PRIMARY KEY, s VARCHAR(9)); INSERT t VALUES (1, 'abcdefgh')";
+  const config = await prepare(mariadb, other, { copied, logged: `TRUNCATE t; ${alter} TABLE t MODIFY s VARCHAR(3)` });
+  await expect(catchUp({ ...config, filters: [ruleFor(["truncate table"], "Ignore")] })).rejects.toThrow(problem);
+});
+
+test.each([
+  ["TRUNCATE d.t", 1, []],
+  ["DELETE FROM d.t", 0, [36196]],
+])("`binlog skip` at the start of the transaction of %s leaves %i rows, and the warnings %j", async (statement, rows, codes) => {
+  const config = await prepare(mariadb, other, { copied: "CREATE TABLE t (k INT PRIMARY KEY); INSERT t VALUES (1)", logged: "DO 0" });
+  const running = start(config);
+  try {
+    await synced(running, config);
+    const [end] = await mariadb.sql("SHOW MASTER STATUS");
+    const binlogPos = `${end?.["File"]}:${end?.["Position"]}`;
+    await running.unit.handleError({ op: "Skip", binlogPos, sqls: [] });
+    await mariadb.sql(statement);
+    await synced(running, config);
+    expect((await comparedWarnings(running)).map(({ code }) => code)).toEqual(codes);
+  } finally {
+    await running.kill();
+  }
+  expect(await other.sql("SELECT * FROM d.t")).toHaveLength(rows);
+});
+
+test.each([
+  ["d.m", /36061.*`there`.`m`/],
+  ["m", null],
+])("a translated UNION = (%s) does not lead past a route", async (part, problem) => {
+  const logged = `CREATE TABLE m (a INT) ENGINE=MyISAM; CREATE TABLE u (a INT) ENGINE=MERGE UNION=(${part})`;
+  const extracts = { extractTable: null, extractSchema: null, extractSource: null };
+  const routes = [{ schemaPattern: "d", tablePattern: "", targetSchema: "there", targetTable: "", ...extracts }];
+  const prepared = "DROP DATABASE IF EXISTS there; CREATE DATABASE there";
+  const migration = catchUp({ ...(await prepare(mysql8, other, { prepared, copied: "DO 0", logged })), routes });
+  await (problem === null ? migration : expect(migration).rejects.toThrow(problem));
+  expect(await other.sql("SHOW TABLES FROM there")).toHaveLength(problem === null ? 2 : 1);
+});
+
+test.each([
+  ["InnoDB", () => other],
+  ["MyISAM", () => other],
+  ["MyISAM", () => mysql],
+])("a short-lived row does not take a row with its id that only the target has, in %s", async (engine, targetOf) => {
+  const target = targetOf();
+  const logged = "BEGIN; INSERT t VALUES (NULL, 9); DELETE FROM t; COMMIT";
+  const copied = `CREATE TABLE t (id INT AUTO_INCREMENT PRIMARY KEY, v INT) ENGINE ${engine}; CREATE TABLE u LIKE t`;
+  const usual = await prepare(mariadb, target, { copied, logged: `${logged}; ${logged.replaceAll(/\bt\b/g, "u")}` });
+  await target.sql("INSERT d.t VALUES (1, 1)");
+  await catchUp({ ...usual, syncer: { ...usual.syncer, safeModeDurationMs: 0 } });
+  await target.sql("INSERT d.u VALUES (NULL, 2)");
+  expect(await target.sql("SELECT id, v FROM d.t UNION ALL SELECT id, v FROM d.u")).toEqual([
+    { id: "1", v: "1" },
+    { id: "2", v: "2" },
+  ]);
+});
+
+test("a row that is deleted and inserted again arrives, although a filter ignored the update before", async () => {
+  const logged = "UPDATE t SET v = 2; BEGIN; DELETE FROM t; INSERT t VALUES (1, 2); COMMIT";
+  const usual = await prepare(mariadb, other, { copied: "CREATE TABLE t (id INT PRIMARY KEY, v INT); INSERT t VALUES (1, 1)", logged });
+  await catchUp({ ...usual, filters: [ruleFor(["update"], "Ignore")], syncer: { ...usual.syncer, safeModeDurationMs: 0 } });
+  expect(await other.sql("SELECT v FROM d.t")).toEqual([{ v: "2" }]);
+});
+
+test("so does one that `where` has left out of the copy", async () => {
+  const logged = "BEGIN; DELETE FROM t; INSERT t VALUES (1); COMMIT";
+  const usual = await prepare(mariadb, other, { copied: "CREATE TABLE t (id INT PRIMARY KEY); INSERT t VALUES (1)", logged });
+  await other.sql("DELETE FROM d.t");
+  await catchUp({ ...usual, dumper: { ...usual.dumper, where: "id > 1" }, syncer: { ...usual.syncer, safeModeDurationMs: 0 } });
+  expect(await other.sql("SELECT id FROM d.t")).toEqual([{ id: "1" }]);
+});
+
+test.each([
+  ["MODIFY s VARCHAR(3)", /10006.*column 's'/],
+  ["ADD id INT AUTO_INCREMENT UNIQUE", /36061.*other numbers/],
+])("a row that a filter has kept is not changed by an online tool's %s", async (change, problem) => {
+  const table = "/* gh-ost */ TABLE";
+  const copied = "CREATE TABLE t (k INT PRIMARY KEY, s VARCHAR(9)); INSERT t VALUES (1, 'abcdefgh')";
+  const logged = `DELETE FROM t; SET sql_mode = ''; CREATE ${table} _t_gho LIKE t; ALTER ${table} _t_gho ${change};
+    RENAME ${table} t TO _t_del, _t_gho TO t`;
+  const config = { ...(await prepare(mariadb, other, { copied, logged })), filters: [ruleFor(["delete"], "Ignore")] };
+  await expect(catchUp(config)).rejects.toThrow(problem);
+  expect(await other.sql("SELECT * FROM d.t")).toEqual([{ k: "1", s: "abcdefgh" }]);
+});
+
+test("a shard that was taken out of the task keeps its rows when another is truncated", async () => {
+  const usual = await prepare(mariadb, other, {
+    prepared: "CREATE TABLE t (id INT PRIMARY KEY)",
+    copied: "DO 0",
+    logged: "CREATE TABLE t1 (id INT PRIMARY KEY); CREATE TABLE t2 LIKE t1; INSERT t1 VALUES (1); INSERT t2 VALUES (2)",
+  });
+  const extracts = { extractTable: null, extractSchema: null, extractSource: null };
+  const config = { ...usual, routes: [{ schemaPattern: "d", tablePattern: "t?", targetSchema: "d", targetTable: "t", ...extracts }] };
+  await catchUp(config);
+  await mariadb.sql("TRUNCATE d.t1");
+  const blockAllowList = { ...config.blockAllowList, ignoreTables: [{ schema: "d", table: "t2" }] };
+  await expect(catchUp({ ...config, blockAllowList })).rejects.toMatchObject({ code: 36140 });
+  expect(await other.sql("SELECT id FROM d.t")).toHaveLength(2);
+});
+
+test.each(["DELETE FROM d.t", "DELETE a FROM t a", "DELETE FROM v"])(
+  "`binlog skip` of %s, logged as a statement, leaves a warning",
+  async (sql) => {
+    const copied = "CREATE TABLE t (k INT PRIMARY KEY); INSERT t VALUES (1); CREATE VIEW v AS SELECT * FROM t";
+    const config = await prepare(mariadb, other, { copied, logged: "DO 0" });
+    const running = start(config);
+    try {
+      await synced(running, config);
+      const [end] = await mariadb.sql("SHOW MASTER STATUS");
+      await running.unit.handleError({ op: "Skip", binlogPos: `${end?.["File"]}:${end?.["Position"]}`, sqls: [] });
+      await mariadb.sql(`USE d; SET binlog_format = STATEMENT; ${sql}`);
+      await synced(running, config);
+      expect(await comparedWarnings(running)).toMatchObject([{ code: 36173, detail: expect.stringContaining(`has left out ${sql}`) }]);
+    } finally {
+      await running.kill();
+    }
+  },
+);
+
+test("a unique key that newer rows break names the command that skips it, and not only their removal", async () => {
+  const copied = "CREATE TABLE t (k INT PRIMARY KEY, v INT); INSERT t VALUES (1, 1), (2, 2)";
+  const logged = "ALTER TABLE t ADD UNIQUE u (v); ALTER TABLE t DROP KEY u; UPDATE t SET v = 1";
+  const config = await prepare(mariadb, other, { copied, logged });
+  await other.sql("UPDATE d.t SET v = 1");
+  await expect(catchUp(config)).rejects.toMatchObject({ code: 10006, workaround: expect.stringMatching(/keep rows .*binlog skip .* -b /) });
+});
+
+test.each([
+  ["truncate table", "TRUNCATE t; ALTER TABLE t ADD id INT AUTO_INCREMENT, ADD KEY (id)", /36061.*other numbers/],
+  [
+    "truncate table partition",
+    "ALTER TABLE t TRUNCATE PARTITION p; ALTER TABLE t REORGANIZE PARTITION p INTO (PARTITION p VALUES IN (2))",
+    /36061.*no longer listed/,
+  ],
+  [
+    "precision decrease",
+    "ALTER TABLE t MODIFY n DECIMAL(9, 2); ALTER TABLE t MODIFY n DECIMAL(9, 2) COMMENT 'price'",
+    /36061.*round the digits/,
+  ],
+])("what a filter has kept from %s is not lost in a later ALTER", async (event, logged, problem) => {
+  const copied =
+    "CREATE TABLE t (k INT, n DECIMAL(9, 4)) PARTITION BY LIST (k) (PARTITION p VALUES IN (1, 2)); INSERT t VALUES (1, 1.2345)";
+  const config = { ...(await prepare(mariadb, other, { copied, logged })), filters: [ruleFor([event], "Ignore")] };
+  await expect(catchUp(config)).rejects.toThrow(problem);
+  await expect(catchUp(config), "after a restart").rejects.toThrow(problem);
+  expect(await other.sql("SELECT * FROM d.t")).toEqual([{ k: "1", n: "1.2345" }]);
+});

@@ -1,0 +1,132 @@
+/** A table that is dropped in the target may hold more than the source has lost. */
+import { type QueryEvent, quoteTable, type StatementOutline, statementTables } from "@skein/mysql";
+import { listTables, sourceTable } from "../../../copy/source/source.ts";
+import { dmErrors } from "../../../errors.ts";
+import { hasRows } from "../../../live/servers.ts";
+import { tableName } from "../../../shard/core/group.ts";
+import { excerpt } from "../../core/excerpt.ts";
+import { renamesOf } from "../core/rename-evidence.ts";
+import type { PlaceName } from "../core/written-statement.ts";
+import type { DdlHandlerOptions } from "../ddl-options.ts";
+import { LoggedDdl } from "../logged-ddl.ts";
+
+/**
+ * For a table that is renamed out of the task, or that the copy has brought under its new name. Throws 36061 if the target would lose
+ * what the task did not put there, or the later copy itself.
+ */
+export async function refuseLossByRename(
+  options: DdlHandlerOptions,
+  { schema, name }: PlaceName,
+  event: QueryEvent,
+  signal: AbortSignal,
+): Promise<void> {
+  const { tables, router, foldName } = options;
+  const { outline } = new LoggedDdl(options, event);
+  const to = outline && renamesOf(outline, event.schema).find(({ from }) => from.schema === schema && from.name === name)?.to;
+  if (to == null) return;
+  const route = router.route(schema, name);
+  if ((await tables.presentTargetDefinition(route.schema, route.table, signal)) === null) return;
+  const refusal = (problem: string) => dmErrors.ddlJob([excerpt(event.sql)], new Error(problem));
+  const [there, successor] = [tableName(route), tableName(router.route(to.schema, to.name))];
+  const twin = tables.copiedAfter(event.end).find((each) => foldName(tableName(router.route(each.schema, each.table))) === foldName(there));
+  if (twin !== undefined)
+    throw refusal(
+      `the copy has also written ${tableName(twin)} to ${there}, so deleted rows may remain; stop the task, empty the target's tables, and start it with --remove-meta`,
+    );
+  const { isTargetOurs, hadRows } = tables.originOf(schema, name);
+  if (!tables.isWanted(to.schema, to.name)) {
+    if (!hadRows) return;
+    throw refusal(
+      `${quoteTable(schema, name)} leaves the task, but ${there} had rows before the copy; rename or drop that table in the target, and use \`resume-task\``,
+    );
+  }
+  if (!isTargetOurs)
+    throw refusal(
+      `the table was renamed during the copy, and ${there}, which the task did not create, would be dropped; move the rows, columns and indexes that you want to keep to ${successor}, drop ${there}, and use \`resume-task\``,
+    );
+}
+
+/**
+ * Throws 36061 if one of these tables in the target has rows, and no table of `schema` is known to go there. Without a copy the task
+ * knows only the tables that have changed, so it trusts a schema that keeps its name.
+ */
+export async function refuseDropOfStrangers(
+  { tables, router, foldName, target, beforeExecute }: DdlHandlerOptions,
+  schema: string,
+  dropped: readonly { readonly schema: string; readonly table: string }[],
+  event: QueryEvent,
+  signal: AbortSignal,
+): Promise<void> {
+  const { names, isComplete } = tables.seenIn(schema);
+  if (!isComplete && router.routeSchema(schema) === schema) return;
+  const own = new Set(names.map((name) => foldName(tableName(router.route(schema, name)))));
+  for (const there of dropped) {
+    if (own.has(foldName(tableName(there))) || !(await hasRows(target, sourceTable(there.schema, there.table), signal))) continue;
+    await beforeExecute();
+    const problem = `it would drop or change ${tableName(there)}, which has rows that the task did not write there`;
+    const advice = "rename that table there and use `resume-task`, or do by hand what you need of the statement and use `binlog skip`";
+    throw dmErrors.ddlJob([excerpt(event.sql)], new Error(`in the target, ${problem}; ${advice}`));
+  }
+}
+
+/** A source logs such a statement even if it has nothing of that name. */
+export function isConditional({ what, ifExists, orReplace }: StatementOutline): boolean {
+  return orReplace || (ifExists && !what.startsWith("create "));
+}
+
+/** Only after a copy does the task know that the source never had these tables. */
+export async function refuseConditionalChange(
+  options: DdlHandlerOptions,
+  names: readonly PlaceName[],
+  event: QueryEvent,
+  signal: AbortSignal,
+): Promise<void> {
+  const { tables, tracker, router, shards } = options;
+  for (const { schema, name } of shards === null ? names : []) {
+    if (tracker.table(schema, name) !== undefined || tables.wasCopiedBefore(schema, name, event.end)) continue;
+    const route = router.route(schema, name);
+    if ((await tables.presentTargetDefinition(route.schema, route.table, signal)) === null || !tables.seenIn(schema).isComplete) continue;
+    await refuseDropOfStrangers(options, schema, [route], event, signal);
+  }
+}
+
+/**
+ * Throws 36061 if a target that ignores letter case may drop or rename a table with another spelling than a conditional statement, or one
+ * about a schema, has. `names` is empty for a schema.
+ */
+export async function refuseDropOfTwin(
+  options: DdlHandlerOptions,
+  logged: LoggedDdl,
+  names: readonly PlaceName[],
+  signal: AbortSignal,
+): Promise<void> {
+  const { tables, tracker, router, foldName, lowerCaseTableNames, pending, source, beforeExecute } = options;
+  const { outline, event } = logged;
+  if (outline === null || lowerCaseTableNames !== 0 || foldName("A") === "A") return;
+  const isCertain = !isConditional(outline);
+  if (isCertain && outline.what !== "drop database" && outline.what !== "alter database") return;
+  const database = names.length === 0 && logged.isLetPass() ? (outline.names[0]?.schema ?? event.schema) : null;
+  const unknown = logged
+    .unfiltered(names)
+    .filter(({ schema, name }) => tables.isWanted(schema, name) && tracker.table(schema, name) === undefined);
+  const dropped = (database === null ? unknown : [{ schema: database, name: "" }])
+    .filter(({ schema, name }) => !tables.isCopied(schema, name, event.end))
+    .map(({ schema, name }) => (name === "" ? router.routeSchema(schema) : tableName(router.route(schema, name))));
+  if (dropped.length === 0) return;
+  const present = (await listTables(await source(), signal)).map(({ schema, table }) => ({ schema, name: table }));
+  // The source may have renamed or dropped the other table since.
+  const changed = (await pending.list(signal)).flatMap(statementTables);
+  // The source may also have created the schema's own tables again under the other spelling. One that it has moved there is tracked.
+  const lost = new Set(isCertain && database !== null ? tables.seenIn(database).names : []);
+  for (const { schema = event.schema, name } of [...present, ...changed]) {
+    if (lost.has(name) && tracker.table(schema, name) === undefined) continue;
+    const route = router.route(schema, name);
+    const own = database === null ? tableName(route) : route.schema;
+    if (dropped.includes(own) || !dropped.some((each) => foldName(each) === foldName(own)) || !tables.isWanted(schema, name)) continue;
+    if ((await tables.presentTargetDefinition(route.schema, route.table, signal)) === null) continue;
+    await beforeExecute();
+    const problem = `the target ignores letter case, and would drop or change ${tableName(route)}`;
+    const advice = "to keep that table as it is, use `binlog skip`; otherwise run the statement in the target, and use `resume-task`";
+    throw dmErrors.ddlJob([excerpt(event.sql)], new Error(`${problem}; ${advice}`));
+  }
+}

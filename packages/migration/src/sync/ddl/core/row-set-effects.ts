@@ -1,0 +1,38 @@
+/** What an ALTER does to a row only because of the table's other rows. */
+import { type AlterChange, type DdlStatement, findColumn, quoteIdentifier, type TableDefinition } from "@skein/mysql";
+import { addsRule } from "../../online/core/tool-difference.ts";
+
+export interface RowEffect {
+  /** What it would do in a table with other rows. */
+  readonly effect: string;
+  /** SQL for the rows that it concerns. */
+  readonly condition: string;
+}
+
+export function effectsOfOtherRows(statement: DdlStatement, before: TableDefinition): RowEffect[] {
+  if (statement.kind !== "alterTable") return [];
+  const { changes, ignore } = statement;
+  const numbered = changes.flatMap((change) => numberedRows(change, before) ?? []);
+  return [
+    ...(dropsUnlisted(changes, before) ? [{ effect: "delete those whose values are no longer listed", condition: "TRUE" }] : []),
+    ...numbered.map((condition) => ({ effect: "give them other numbers, and later changes would hit the wrong ones", condition })),
+    ...(ignore === true && changes.some((change) => addsRule(change) || convertsValues(change))
+      ? [{ effect: "drop other duplicates, or other rows that break the new rule", condition: "TRUE" }]
+      : []),
+  ];
+}
+
+/** Rows whose value no new partition lists are deleted without a word. */
+export function dropsUnlisted(changes: readonly AlterChange[], { partitioning = "" }: TableDefinition): boolean {
+  return /^LIST\b/i.test(partitioning) && changes.some(({ kind }) => kind === "reorganizePartition");
+}
+
+function numberedRows(change: AlterChange, before: TableDefinition): string | null {
+  if (!("column" in change) || change.column.autoIncrement !== true) return null;
+  const old = findColumn(before.columns, change.kind === "changeColumn" ? change.from : change.column.name);
+  if (old === undefined || change.kind === "addColumn") return "TRUE";
+  return old.autoIncrement ? null : `COALESCE(${quoteIdentifier(old.name)}, 0) = 0`;
+}
+
+export const convertsValues = ({ kind }: AlterChange): boolean =>
+  kind === "modifyColumn" || kind === "changeColumn" || kind === "convertCharset";

@@ -1,0 +1,37 @@
+import { startMariadb } from "@skein/servers";
+import { expect, test } from "vitest";
+import { check } from "../testing/history.ts";
+import { world } from "../testing/running-unit.ts";
+
+test.each([
+  "RENAME TABLE w TO w2, t TO w; CREATE VIEW t AS SELECT * FROM w; INSERT t VALUES (2)",
+  "DROP VIEW w; RENAME TABLE t TO w; CREATE VIEW t AS SELECT * FROM w",
+  "DROP VIEW w; RENAME TABLE t TO w; CREATE OR REPLACE VIEW d.t AS SELECT * FROM w",
+])("a table whose name a view takes for a while was no temporary one: %s", async (swap) => {
+  await using source = await startMariadb(world);
+  await using target = await startMariadb(world);
+  await check(source, target, {
+    copied: "CREATE TABLE t (id INT PRIMARY KEY); INSERT t VALUES (1); CREATE VIEW w AS SELECT 1",
+    logged: `${swap}; CREATE TABLE n SELECT 3 id; RENAME TABLE t TO view, n TO t; DROP TABLE w`,
+  });
+  expect(await target.sql("SHOW TABLES FROM d")).toEqual([{ Tables_in_d: "t" }]);
+});
+
+const hidden = "CREATE TEMPORARY TABLE t (id INT); RENAME TABLE t TO scratch";
+
+test.each([
+  `${hidden}; RENAME TABLE t TO old`,
+  `${hidden}; INSERT t VALUES (2); DROP TABLE t`,
+  `RENAME TABLE t TO old; ${hidden}; INSERT old VALUES (2); RENAME TABLE old TO older`,
+  "RENAME TABLE t TO old; DROP TABLE IF EXISTS old",
+  `${hidden}; DROP TABLE IF EXISTS t`,
+  `${hidden}; RENAME TABLE scratch TO other`,
+  `${hidden}; CREATE OR REPLACE TABLE t SELECT 5 id`,
+  `RENAME TABLE t TO old; ${hidden}; CREATE TABLE t SELECT 5 id`,
+  `${hidden}; DROP TEMPORARY TABLE scratch; RENAME TABLE t TO scratch, u TO t; DROP TABLE scratch`,
+  "CREATE DATABASE e; CREATE TABLE e.t SELECT 1 id; CREATE TEMPORARY TABLE e.t (id INT); RENAME TABLE e.t TO scratch; DROP DATABASE e",
+])("a temporary table is told from the real one although that has left its name since: %s", async (logged) => {
+  await using source = await startMariadb(world);
+  await using target = await startMariadb(world);
+  await check(source, target, { copied: "CREATE TABLE t (id INT PRIMARY KEY); INSERT t VALUES (1); CREATE TABLE u SELECT 1 id", logged });
+});

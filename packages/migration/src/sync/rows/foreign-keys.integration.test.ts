@@ -1,0 +1,86 @@
+/** Foreign keys whose parents or cascades the target does not get as the source had them. */
+import { type DatabaseServer, startMysql } from "@skein/servers";
+import { afterAll, beforeAll, expect, test } from "vitest";
+import type { SubtaskConfig } from "../../config/subtask-config.ts";
+import { catchUp, doubtsOf, prepare } from "../testing/history.ts";
+import { startLeanServers } from "../testing/lean-servers.ts";
+import { expectEqual, world } from "../testing/running-unit.ts";
+
+const servers = new AsyncDisposableStack();
+let mariadb: DatabaseServer;
+let other: DatabaseServer;
+let mysql: DatabaseServer;
+let mysql8: DatabaseServer;
+beforeAll(async () => {
+  ({ mariadb, other, mysql, mysql8 } = await startLeanServers(servers, "mariadb", "other", "mysql", "mysql8"));
+});
+afterAll(() => servers.disposeAsync());
+
+test("repeats the cascades that a promoted replica got from an older primary, between those that it logs", async () => {
+  await using replica = await startMysql(world, { settings: { "gtid-mode": "OFF_PERMISSIVE" } });
+  const copied = `CREATE TABLE t (id INT PRIMARY KEY, p INT, FOREIGN KEY (p) REFERENCES t (id) ON DELETE CASCADE);
+    INSERT t VALUES (1, NULL), (2, 1), (3, NULL), (4, 3), (5, NULL)`;
+  const { meta } = await prepare(mysql8, other, { copied, logged: "DELETE FROM t WHERE id = 1" });
+  const [end] = await mysql8.sql("SHOW MASTER STATUS");
+  const logged = `INSERT t VALUES (6, 1);
+    CHANGE REPLICATION SOURCE TO SOURCE_HOST = '127.0.0.1', SOURCE_PORT = ${mysql8.port}, SOURCE_USER = '${mysql8.user}',
+      SOURCE_PASSWORD = '${mysql8.password}', GET_SOURCE_PUBLIC_KEY = 1, SOURCE_SSL = 0,
+      SOURCE_LOG_FILE = '${meta?.binlogName}', SOURCE_LOG_POS = ${meta?.binlogPos}, SOURCE_AUTO_POSITION = 0;
+    START REPLICA; DO SOURCE_POS_WAIT('${end?.["File"]}', ${end?.["Position"]}, 30); STOP REPLICA; RESET REPLICA ALL;
+    DELETE FROM t WHERE id = 3`;
+  await catchUp(await prepare(replica, other, { copied, logged }));
+  expect(await other.sql("SELECT id FROM d.t")).toEqual([{ id: "5" }]);
+});
+
+test.each([
+  ["PRIMARY KEY", []],
+  ["UNIQUE", [36173]],
+])("a deleted row that was its own parent by a %s gives the warnings %j", async (key, codes) => {
+  const copied = `CREATE TABLE t (id INT ${key}, p INT, FOREIGN KEY (p) REFERENCES t (id) ON DELETE SET NULL); INSERT t VALUES (1, 1)`;
+  const warnings = await doubtsOf(await prepare(mysql, mysql8, { copied, logged: "DELETE FROM t" }));
+  expect(warnings.map(({ code }) => code)).toEqual(codes);
+  expect(await mysql8.sql("SELECT id FROM d.t")).toHaveLength(codes.length);
+});
+
+test("an ALTER that copies a child table passes although the target lacks its rows' parents", async () => {
+  const copied = `CREATE TABLE p (id INT PRIMARY KEY); CREATE TABLE c (p INT, n INT, FOREIGN KEY (p) REFERENCES p (id));
+    SET foreign_key_checks = 0; INSERT c VALUES (9, 0)`;
+  await catchUp(await prepare(mysql8, mysql, { copied, logged: "SET foreign_key_checks = 1; ALTER TABLE c MODIFY n BIGINT" }));
+  expect(await expectEqual(mysql8, mysql, "d")).toBeGreaterThan(0);
+});
+
+const cartWithItems = (rule: string) => `CREATE TABLE u (id INT PRIMARY KEY); CREATE TABLE s LIKE u;
+  CREATE TABLE cart (id INT PRIMARY KEY, u INT, s INT, FOREIGN KEY (u) REFERENCES u (id) ON DELETE CASCADE ON UPDATE CASCADE,
+    FOREIGN KEY (s) REFERENCES s (id));
+  CREATE TABLE item (cart INT, FOREIGN KEY (cart) REFERENCES cart (id) ${rule});
+  INSERT u VALUES (1), (2); INSERT s VALUES (1), (2); INSERT cart VALUES (1, 1, 1), (2, 2, 1); INSERT item VALUES (1), (2)`;
+
+async function withoutSessions(copied: string, logged: string): Promise<SubtaskConfig> {
+  const usual = await prepare(mariadb, other, { copied, logged });
+  await other.sql("SET foreign_key_checks = 0; DROP TABLE d.s");
+  return { ...usual, blockAllowList: { ...usual.blockAllowList, ignoreTables: [{ schema: "d", table: "s" }] } };
+}
+
+test("a key to a table that is left out can change in a table that takes part in cascades", async () => {
+  const logged = "UPDATE cart SET s = 2; UPDATE u SET id = 3 WHERE id = 2; DELETE FROM u WHERE id = 1";
+  expect(await doubtsOf(await withoutSessions(cartWithItems("ON DELETE CASCADE"), logged))).toEqual([]);
+  expect(await other.sql("SELECT CONCAT_WS(' ', id, u, s, (SELECT GROUP_CONCAT(cart) FROM d.item)) AS v FROM d.cart")).toEqual([
+    { v: "2 3 2 2" },
+  ]);
+});
+
+test("such a key is reported if the table's own updates cascade", async () => {
+  const config = await withoutSessions(cartWithItems("ON UPDATE CASCADE"), "DO 0");
+  expect(await doubtsOf(config)).toMatchObject([{ code: 26151, detail: expect.stringContaining("`d`.`cart`") }]);
+});
+
+test.each([
+  ["ON UPDATE CASCADE", ["`computed`", "`hashed`"]],
+  ["ON DELETE SET NULL", ["`computed`", "`hashed`"]],
+  ["ON DELETE CASCADE", []],
+])("indexes that MariaDB may corrupt with %s are reported", async (rule, indexes) => {
+  const copied = `CREATE TABLE p (id INT PRIMARY KEY); CREATE TABLE c (p INT, n INT, v INT AS (n * 2), s INT AS (n * 3) STORED, url TEXT,
+    KEY computed (v), KEY (s), UNIQUE hashed (url), FOREIGN KEY (p) REFERENCES p (id) ${rule})`;
+  const warnings = await doubtsOf(await prepare(mariadb, other, { copied, logged: "DO 0" }));
+  expect(warnings.map(({ detail }) => /corrupt index (\S+)/.exec(detail)?.[1] ?? detail).sort()).toEqual(indexes);
+});

@@ -1,0 +1,111 @@
+/** What replication knows of the target's tables: read when first needed, and forgotten when a DDL runs. */
+import { parseCreateTable, quoteTable, type TableDefinition } from "@skein/mysql";
+import { hasFullText } from "../../copy/core/row-rules.ts";
+import { logsCascades } from "../../copy/source/source.ts";
+import { bytesOf } from "../../target/core/meta-tables.ts";
+import { shownTable, tableText } from "../../target/core/shown-table.ts";
+import { readForeignKeys } from "../../target/foreign-keys.ts";
+import type { Target } from "../../target/target.ts";
+import { isMissingTable, nullWhenClosed } from "../../target/target-errors.ts";
+import type { PlaceName } from "../ddl/core/written-statement.ts";
+import type { NameFolding } from "../ddl/server-defaults.ts";
+import { type ForeignKeyRole, foreignKeyRoles } from "../rows/core/foreign-key-roles.ts";
+import { outdatesPlans } from "../rows/core/outdates-plans.ts";
+import { keyOf } from "../rows/core/table-key.ts";
+
+export interface TargetDefinitionsOptions {
+  readonly target: Target;
+  /** The target's. */
+  readonly foldName: NameFolding;
+}
+
+export interface OutdatedTable extends PlaceName {
+  /** A cascading foreign key has come or gone, so other tables may be the ones that differ. */
+  readonly hasOtherRole: boolean;
+  readonly hasNewFullText: boolean;
+}
+
+/** By `keyOf`. */
+type Roles = (key: string) => ForeignKeyRole;
+
+export class TargetDefinitions {
+  readonly #options: TargetDefinitionsOptions;
+  readonly #tables = new Map<string, TableDefinition | null>();
+  #roles: Roles | null = null;
+  #repeatsCascades = false;
+  #hasOwnCascades: boolean | null = null;
+
+  constructor(options: TargetDefinitionsOptions) {
+    this.#options = options;
+  }
+
+  /** Until the binlog has rows without their cascades, no table has a role. */
+  get repeatsCascades(): boolean {
+    return this.#repeatsCascades;
+  }
+
+  repeatCascades(): void {
+    this.#repeatsCascades = true;
+  }
+
+  forget(): void {
+    this.#tables.clear();
+    this.#roles = null;
+  }
+
+  async get(schema: string, table: string, signal: AbortSignal): Promise<TableDefinition | null> {
+    const known = this.#tables.get(keyOf(schema, table));
+    return known === undefined ? await this.refresh(schema, table, signal) : known;
+  }
+
+  async refresh(schema: string, table: string, signal: AbortSignal): Promise<TableDefinition | null> {
+    const definition = await this.#read(schema, table, signal);
+    this.#tables.set(keyOf(schema, table), definition);
+    return definition;
+  }
+
+  async role(schema: string, table: string, signal: AbortSignal): Promise<ForeignKeyRole> {
+    this.#roles ??= await this.#readRoles(signal);
+    return this.#roles(keyOf(schema, table));
+  }
+
+  /** Whether the target runs cascades outside InnoDB. */
+  async hasOwnCascades(signal: AbortSignal): Promise<boolean> {
+    return (this.#hasOwnCascades ??= await logsCascades(this.#options.target, signal));
+  }
+
+  /** The tables that have changed in a way that their plans do not expect. */
+  async outdated(signal: AbortSignal): Promise<OutdatedTable[]> {
+    const roles = this.#roles;
+    const present = roles === null ? null : await this.#readRoles(signal);
+    const found: { readonly key: string; readonly was: TableDefinition; readonly table: OutdatedTable }[] = [];
+    for (const [key, was] of new Map(this.#tables)) {
+      if (was === null) continue;
+      const now = await this.#read(was.schema, was.name, signal).catch(nullWhenClosed);
+      const hasOtherRole = roles?.(key) !== present?.(key);
+      const hasNewFullText = now !== null && hasFullText(now) && !hasFullText(was);
+      if (hasOtherRole || hasNewFullText || (now !== null && outdatesPlans(was, now)))
+        found.push({ key, was, table: { schema: was.schema, name: was.name, hasOtherRole, hasNewFullText } });
+    }
+    // A statement of the source may have run meanwhile.
+    return found.filter(({ key, was }) => this.#tables.get(key) === was).map(({ table }) => table);
+  }
+
+  async #read(schema: string, table: string, signal: AbortSignal): Promise<TableDefinition | null> {
+    const { target } = this.#options;
+    try {
+      const text = tableText(await target.query(`SHOW CREATE TABLE ${bytesOf(quoteTable(schema, table))}`, signal));
+      return text === null ? null : parseCreateTable(shownTable(text), { flavor: target.flavor, schema });
+    } catch (error) {
+      if (isMissingTable(error)) return null;
+      throw error;
+    }
+  }
+
+  async #readRoles(signal: AbortSignal): Promise<Roles> {
+    if (!this.#repeatsCascades) return () => "none";
+    const { target, foldName: fold } = this.#options;
+    const roles = foreignKeyRoles(await readForeignKeys(target, (schema, table) => fold(keyOf(schema, table)), signal));
+    return (key) => roles.get(fold(key)) ?? "none";
+  }
+}
