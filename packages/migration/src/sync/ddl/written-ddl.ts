@@ -20,6 +20,7 @@ import { RebuiltDdl, type RebuiltDdlOptions } from "./rebuilt/rebuilt-ddl.ts";
 import { withRoomInRows } from "./row-room.ts";
 import { commentVersion, supportedEngine } from "./server-defaults.ts";
 import { isCompressedByDefault, sessionEngine } from "./unlogged-options.ts";
+import { withAnyMethod } from "./unmet-demands.ts";
 
 export interface WrittenDdlOptions extends RebuiltDdlOptions {
   readonly readBack: ReadBack;
@@ -97,7 +98,9 @@ export async function runAsWritten(
       execute: async (hasRun) => {
         const bytes = written.isAsLogged ? Buffer.from(event.sqlBytes).toString("latin1") : bytesOf(written.text);
         const runWith = (assignments: readonly string[]) =>
-          target.ddl(bytes, { signal, schema: written.schema, assignments, isVerbatim: true, hasRun, expects: wasThereErrors });
+          withAnyMethod(bytes, { flavor, sqlMode }, (text) =>
+            target.ddl(text, { signal, schema: written.schema, assignments, isVerbatim: true, hasRun, expects: wasThereErrors }),
+          );
         const run = () =>
           runWith(session).catch((error: unknown) => {
             // Some servers check the existing foreign keys when they copy a table. Its rows may be orphans, or their parent not migrated.

@@ -22,7 +22,9 @@ export function alterForMysql(statement: AlterTable, table: AlteredTable): Alter
   const fitted = mysqlCheckFitter(table.target);
   const withCondition = (change: Change): Change => (change.kind === "addCheck" ? { ...change, check: fitted(change.check) } : change);
   const all = [...changes.flatMap(withChecksApart).map(withCondition), ...refittedKeys(statement, table)];
-  return withRenamedDependents({ ...statement, changes: all }, table.target);
+  // In place, InnoDB builds only one full-text index at a time.
+  const fullTextCount = all.filter((change) => change.kind === "addIndex" && change.index.kind === "fulltext").length;
+  return withRenamedDependents({ ...statement, changes: all, ...(fullTextCount > 1 ? { algorithm: "COPY" } : {}) }, table.target);
 }
 
 /** TiDB has MySQL's checks and defaults, but no keys on hashes. */

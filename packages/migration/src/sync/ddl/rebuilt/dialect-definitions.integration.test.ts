@@ -1,10 +1,11 @@
 /** Names, keys and defaults that a table must keep on a server of another family or version. */
 
+import { nodeWorld } from "@skein/base";
 import { type DatabaseServer } from "@skein/servers";
 import { describe, expect, test } from "vitest";
 import { cascade, oneRow, withParent } from "../../testing/dialect-histories.ts";
 import { mariadb10, mariadb11, mysql8, mysql9, useFourServers } from "../../testing/four-servers.ts";
-import { catchUp, check, dumpAndLoad, prepare, reportedDifferences, watchDifferences } from "../../testing/history.ts";
+import { catchUp, check, dumpAndLoad, prepare, reportedDifferences, warningsOf, watchDifferences } from "../../testing/history.ts";
 
 useFourServers();
 
@@ -254,4 +255,57 @@ test("an unnamed long unique key reaches MySQL although an index has its first c
   await mariadb10.sql("ALTER TABLE d.t ADD UNIQUE (a, b)");
   await catchUp(config);
   expect(await mysql9.sql("SHOW INDEX FROM d.t WHERE Key_name = 'a_2' AND NOT Non_unique")).toHaveLength(2);
+});
+
+describe("an ALTER that the target cannot run in the source's way", () => {
+  test.each(["ALTER TABLE t MODIFY a BIGINT, LOCK=NONE", "ALTER ONLINE TABLE t MODIFY a BIGINT"])(
+    "%s in an older MariaDB",
+    async (logged) => {
+      expect(await reportedDifferences(mariadb11, mariadb10, { copied: oneRow, logged })).toEqual([]);
+    },
+  );
+
+  test("also if a filter has it rebuilt", async () => {
+    const config = await prepare(mariadb11, mariadb10, { copied: oneRow, logged: "ALTER ONLINE TABLE t MODIFY a BIGINT, ADD KEY (a)" });
+    const rule = { schemaPattern: "d", tablePattern: "t", events: ["create index"], sqlPatterns: [], action: "Ignore" } as const;
+    await catchUp({ ...config, filters: [rule] });
+    expect(await mariadb10.sql("SHOW COLUMNS FROM d.t LIKE 'a'")).toMatchObject([{ Type: "bigint(20)", Key: "" }]);
+  });
+
+  test("more instant changes than MySQL 8.0 has room for", async () => {
+    const logged = Array.from({ length: 65 }, (_, at) => `ALTER TABLE t ADD c${at} INT DEFAULT ${at}, ALGORITHM=INSTANT`).join(";");
+    await check(mysql9, mysql8, { copied: oneRow, logged });
+  });
+
+  test("two full-text indexes at once in MySQL", async () => {
+    const logged = "ALTER TABLE t ADD b TEXT, ADD c TEXT; ALTER TABLE t ADD FULLTEXT (b), ADD FULLTEXT (c)";
+    expect(await reportedDifferences(mariadb10, mysql8, { copied: oneRow, logged })).toEqual([]);
+  });
+
+  const withChecks = `CREATE TABLE p (id INT PRIMARY KEY, j JSON); INSERT p VALUES (1, '{}');
+    CREATE TABLE c (id INT PRIMARY KEY, p INT, j JSON, CONSTRAINT small CHECK (p < 9), FOREIGN KEY (p) REFERENCES p (id)); INSERT c VALUES (1, 1, '[]')`;
+  const enforced = async (server: DatabaseServer) =>
+    (
+      await server.sql("SELECT ENFORCED e FROM information_schema.TABLE_CONSTRAINTS WHERE TABLE_SCHEMA = 'd' AND CONSTRAINT_TYPE = 'CHECK'")
+    ).map(({ e }) => e);
+
+  test.each(["ALTER TABLE c CHANGE p parent INT", "ALTER TABLE p RENAME COLUMN id TO number"])(
+    "%s beside checks in MySQL",
+    async (logged) => {
+      for (const target of [mysql8, mysql9]) {
+        expect(await reportedDifferences(mariadb10, target, { copied: withChecks, logged })).toEqual([]);
+        expect(await enforced(target)).toEqual(["YES", "YES", "YES"]);
+      }
+    },
+  );
+
+  test("the checks are enforced again by the next run if this one ends after the rename", async () => {
+    const config = await prepare(mariadb10, mysql8, { copied: withChecks, logged: "ALTER TABLE c RENAME COLUMN p TO parent" });
+    const at = async (point: string) => {
+      if (point === "target:ddl-connect" && (await enforced(mysql8)).includes("NO")) throw new Error("the worker has died");
+    };
+    await expect(catchUp(config, nodeWorld({ faults: { at } }))).rejects.toThrow("the worker has died");
+    expect((await warningsOf(config)).map(({ code }) => code)).not.toContain(26107);
+    expect(await enforced(mysql8)).toEqual(["YES", "YES", "YES"]);
+  });
 });

@@ -57,6 +57,7 @@ import { sessionEngine } from "../unlogged-options.ts";
 import { adaptRebuilt } from "./adapt-rebuilt.ts";
 import { executeRebuilt } from "./execute-rebuilt.ts";
 import { printRebuilt, setsCharset } from "./print-rebuilt.ts";
+import { suspendChecks } from "./suspended-checks.ts";
 
 export interface RebuiltDdlOptions extends DdlHandlerOptions {
   readonly steps: DdlSteps;
@@ -310,8 +311,11 @@ export class RebuiltDdl {
     const changes = this.#track(whole ?? (await this.#withEngine(statement, place, event, signal)), event);
     const options = { ...this.#options, dialect: this.#dialect };
     const adapted = await adaptRebuilt(options, routed, before, tables.constraintsCopiedAfter(place.schema, event.end), signal);
-    const sql = await printRebuilt(options, statement, adapted, event, isSpelledOut, signal);
-    const skipped = await executeRebuilt(options, adapted, sql, event, signal);
+    const run = async (step: DdlStatement) =>
+      await executeRebuilt(options, step, await printRebuilt(options, statement, step, event, isSpelledOut, signal), event, signal);
+    const suspended = await suspendChecks(options, adapted, signal);
+    const skipped = await run(suspended?.alter ?? adapted);
+    if (suspended !== null) await run(await suspended.enforcing());
     if (statement.kind !== "alterDatabase" || setsCharset(statement)) this.#warnOfCollations(changes);
     if (database !== undefined) this.#options.charsets.follow(database, setsCharset(statement) ? (tracker.schema(database) ?? null) : null);
     tables.forget();
