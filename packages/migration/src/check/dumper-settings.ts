@@ -1,6 +1,6 @@
 /** The settings of `mydumpers` that choose tables and rows, tried on the source at hand. */
 import { type Connection, quoteTable } from "@skein/mysql";
-import { askedTables, parseExtraArguments, whereOf } from "../copy/core/extra-args.ts";
+import { askedTables, parseExtraArguments, whereOf, whereSql } from "../copy/core/extra-args.ts";
 import { zoneOffset } from "../expression/core/local-time.ts";
 import { selectionOf } from "../filter/core/table-selection.ts";
 import { knowsZone } from "../live/servers.ts";
@@ -47,7 +47,8 @@ export function unevenSelection({ subtask, tables }: Source): CheckProblem[] {
 async function whereRefusals({ connection, tables }: Source, where: string, signal: AbortSignal): Promise<CheckProblem[]> {
   for (const { schema, table, definition } of where === "" ? [] : tables) {
     const name = quoteTable(schema, table);
-    const refusal = definition === null ? null : await refusalOf(connection, `SELECT 1 FROM ${name} WHERE (${where}\n) LIMIT 0`, signal);
+    const refusal =
+      definition === null ? null : await refusalOf(connection, `SELECT 1 FROM ${name} WHERE ${whereSql(where)} LIMIT 0`, signal);
     if (refusal !== null)
       return [{ severity: "fail", short_error: `\`where\` of \`mydumpers\` applies to every table, and fails for ${name}: ${refusal}` }];
   }

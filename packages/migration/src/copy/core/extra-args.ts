@@ -41,6 +41,9 @@ export function whereOf(config: SubtaskConfig): string {
   return argumentsOf(config).where || config.dumper.where;
 }
 
+/** A `where` as part of a statement. It may end in a comment. */
+export const whereSql = (where: string): string => `(${where}\n)`;
+
 /**
  * What a copy or a dump reads. `-T` replaces the task's list, while `-B` and `-f` narrow it. Of several `-f`, the last match decides.
  * `isAddition`: only tables that a task gains are `listed`. Its others are being replicated, and must not be copied again.

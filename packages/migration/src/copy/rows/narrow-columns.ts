@@ -26,7 +26,7 @@ export async function refuseLostDigits(run: CopyRun, table: CopyTable, connectio
   const losses = lostDigits(definition, place.definition, hasShorterTimestamps);
   if (losses.length === 0) return true;
   const conditions = losses.map(({ condition }) => `(${condition}) IS TRUE`);
-  const isLost = `(${conditions.join(" OR ")})${run.where === null ? "" : ` AND (${run.where.sql})`}`;
+  const isLost = `(${conditions.join(" OR ")})${run.where === null ? "" : ` AND ${run.where.sql}`}`;
   const sql = `SELECT ${conditions.join(", ")} FROM ${sourceTable(table.schema, table.table)} WHERE ${isLost} LIMIT 1`;
   const look = () =>
     queryWhere(connection, sql, run.where, signal).catch((error: unknown) => {

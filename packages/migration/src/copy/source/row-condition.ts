@@ -7,10 +7,11 @@ import type { SubtaskConfig } from "../../config/subtask-config.ts";
 import { zoneOffset } from "../../expression/core/local-time.ts";
 import { knowsZone } from "../../live/servers.ts";
 import { bytesOf, textLiteral } from "../../target/core/meta-tables.ts";
-import { whereOf } from "../core/extra-args.ts";
+import { whereOf, whereSql } from "../core/extra-args.ts";
 import { streamWhole } from "./whole-values.ts";
 
 export interface RowCondition {
+  /** In brackets. */
   readonly sql: ByteString;
   /** As SQL. */
   readonly zone: string;
@@ -26,8 +27,7 @@ export async function readRowCondition(
   const { timezone } = config;
   const text = whereOf(config);
   if (text === "") return null;
-  // It may end in a comment.
-  const sql = bytesOf(`${text}\n`);
+  const sql = bytesOf(whereSql(text));
   if (timezone === "") return { sql, zone: "@@global.time_zone" };
   const offset = (await knowsZone(source, timezone, signal)) ? null : zoneOffset(timezone, Math.floor(nowMs / 1000));
   return { sql, zone: textLiteral(offset ?? timezone) };

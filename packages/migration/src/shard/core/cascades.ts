@@ -1,7 +1,8 @@
 /** The target repeats cascades by itself, which gives the source's result only if the joined tables' changes arrive in their order. */
-import type { DdlStatement, ReferencesSpec } from "@skein/mysql";
-import { foreignKeyRoles, takesPartInCascades } from "../../sync/rows/core/foreign-key-roles.ts";
+import type { DdlStatement, ForeignKeyDefinition, ReferencesSpec, TableDefinition } from "@skein/mysql";
+import { foreignKeyRoles, isCascading, takesPartInCascades } from "../../sync/rows/core/foreign-key-roles.ts";
 import { type Member, type TableRef, tableName } from "./group.ts";
+import type { Structure } from "./structure.ts";
 
 /**
  * The other tables whose changes must stay in order with those of `table`.
@@ -44,4 +45,27 @@ export function addedReferences(statement: DdlStatement): ReferencesSpec[] {
   return statement.changes.flatMap((change) =>
     change.kind === "addForeignKey" ? change.foreignKey.references : "column" in change ? (change.column.references ?? []) : [],
   );
+}
+
+/** The keys that cascade, without their parents, which have other names in each shard. */
+export function cascadesOf({ foreignKeys }: Structure): string[] {
+  const cascading = (rule: ForeignKeyDefinition["onDelete"]) => (isCascading([rule]) ? rule : "");
+  return foreignKeys
+    .filter(({ onDelete, onUpdate }) => isCascading([onDelete, onUpdate]))
+    .map(({ columns, onDelete, onUpdate }) => JSON.stringify([columns, cascading(onDelete), cascading(onUpdate)]).toLowerCase())
+    .sort();
+}
+
+/** Whether the ALTER starts or ends a cascade in the target, where it also acts on the rows of shards that have yet to run it. */
+export function changesCascades(parts: readonly DdlStatement[], { foreignKeys }: TableDefinition): boolean {
+  const cascades = (key?: { readonly onDelete?: string | undefined; readonly onUpdate?: string | undefined }) =>
+    isCascading([key?.onDelete, key?.onUpdate]);
+  const clauses = parts.flatMap((part) => (part.kind === "alterTable" ? part.changes : []));
+  return clauses.some((clause) => {
+    if (clause.kind === "addForeignKey") return cascades(clause.foreignKey.references);
+    if (clause.kind !== "dropForeignKey" && clause.kind !== "dropConstraint") return false;
+    const named = foreignKeys.find(({ name }) => name.toLowerCase() === clause.name.toLowerCase());
+    // Generated names begin with the table's, and differ between families.
+    return named === undefined ? clause.kind === "dropForeignKey" && foreignKeys.some(cascades) : cascades(named);
+  });
 }

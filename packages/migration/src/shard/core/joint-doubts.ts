@@ -1,8 +1,7 @@
 /** Ways in which one run of a statement in the target may not do what the shards' own runs did. */
 
-import type { ForeignKeyDefinition } from "@skein/mysql";
-import { isCascading } from "../../sync/rows/core/foreign-key-roles.ts";
 import { partitionBounds } from "../../target/core/partition-bounds.ts";
+import { cascadesOf } from "./cascades.ts";
 import { sameAs } from "./decide.ts";
 import type { AlterRequest, Group, Request } from "./group.ts";
 import type { Structure } from "./structure.ts";
@@ -23,15 +22,6 @@ export function jointDoubts({ members }: Group, request: Request, isLate: boolea
 }
 
 const otherCascades = "a shard has had other cascading foreign keys than the target, and the binlog may omit its cascades";
-
-/** Without their parents, which have other names in each shard. */
-function cascadesOf({ foreignKeys }: Structure): string[] {
-  const cascading = (rule: ForeignKeyDefinition["onDelete"]) => (isCascading([rule]) ? rule : "");
-  return foreignKeys
-    .filter(({ onDelete, onUpdate }) => isCascading([onDelete, onUpdate]))
-    .map(({ columns, onDelete, onUpdate }) => JSON.stringify([columns, cascading(onDelete), cascading(onUpdate)]).toLowerCase())
-    .sort();
-}
 
 /** Whether the new shard is the only one of several `members` with such a key. */
 function hasOwnCascade(members: Group["members"], structure: Structure): boolean {

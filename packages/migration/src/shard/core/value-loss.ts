@@ -14,7 +14,6 @@ import {
   typeFacts,
 } from "@skein/mysql";
 import { dropsUnlisted } from "../../sync/ddl/core/row-set-effects.ts";
-import { isCascading } from "../../sync/rows/core/foreign-key-roles.ts";
 import { dropsDuplicates, followsRow, retiredBy } from "./change.ts";
 import { columnOf, fillsAlike, hasKey, holds, nameOf, readsClock } from "./structure.ts";
 
@@ -65,20 +64,6 @@ export function unevenColumns(
     return fillsAlike(spelled(column, target, flavor, session) ?? there, there)
       ? []
       : [{ name, reason: "the target already has it with another default" }];
-  });
-}
-
-/** Whether the ALTER starts or ends a cascade in the target, where it also acts on the rows of shards that have yet to run it. */
-export function changesCascades(parts: readonly DdlStatement[], { foreignKeys }: TableDefinition): boolean {
-  const cascades = (key?: { readonly onDelete?: string | undefined; readonly onUpdate?: string | undefined }) =>
-    isCascading([key?.onDelete, key?.onUpdate]);
-  const clauses = parts.flatMap((part) => (part.kind === "alterTable" ? part.changes : []));
-  return clauses.some((clause) => {
-    if (clause.kind === "addForeignKey") return cascades(clause.foreignKey.references);
-    if (clause.kind !== "dropForeignKey" && clause.kind !== "dropConstraint") return false;
-    const named = foreignKeys.find(({ name }) => name.toLowerCase() === clause.name.toLowerCase());
-    // Generated names begin with the table's, and differ between families.
-    return named === undefined ? clause.kind === "dropForeignKey" && foreignKeys.some(cascades) : cascades(named);
   });
 }
 

@@ -13,7 +13,7 @@ import {
 import type { OnlineDdlAction, OnlineDdlRecord } from "../../filter/core/online-ddl.ts";
 import { bytesOf } from "../../target/core/meta-tables.ts";
 import { excerpt } from "../core/excerpt.ts";
-import { refuseAlterOfFilteredRows, strictForKeptRows } from "../ddl/checks/filtered-rows.ts";
+import { refuseAlterOfFilteredRows, strictForKeptRows } from "../ddl/checks/kept-rows.ts";
 import { refuseOwnValues } from "../ddl/checks/refused-alters.ts";
 import { refuseSharedAlter, warnOfPresentColumns } from "../ddl/checks/shared-tables.ts";
 import { parseAsServer } from "../ddl/core/logged-statement.ts";

@@ -107,6 +107,11 @@ export function judgeSequences({ eventFilter }: Judges, outline: StatementOutlin
   return strictest(eventFilter, [first, ...others], eventTypes, event.sql);
 }
 
+/** For a statement that may come later, and has no text yet. */
+export function wouldPass(filter: EventFilter, place: PlaceName, eventTypes: readonly string[]): boolean {
+  return strictest(filter, [place], eventTypes, "").decision === "do";
+}
+
 /** Throws 36015 if the filter is to stop the task. */
 export function isIgnored({ decision, eventType, place }: Judgement): boolean {
   if (decision === "error") throw dmErrors.eventFilter([eventType, quoteTable(place.schema, place.name)]);

@@ -33,7 +33,7 @@ import { warnOfMisreadDefaults } from "../../guards/lasting-doubts.ts";
 import { withKnownKeyNames } from "../../online/core/tool-key-names.ts";
 import { onlineStatement } from "../../online/online-store.ts";
 import { checkSwap, checkTool, dropCopiedToolTable, toolAction, withToolSession } from "../../online/tool-statements.ts";
-import { warnOfKeptPartitions, warnOfKeptRows, warnOfReusedNames } from "../checks/filtered-rows.ts";
+import { warnOfKeptPartitions, warnOfKeptRows, warnOfReusedNames } from "../checks/ignored-statements.ts";
 import { warnOfOvertakenFilters } from "../checks/overtaken-filters.ts";
 import { refuseDifferentValues, refuseKeyPartitions, refuseRoutedUnion, refuseShiftedTimes } from "../checks/refused-alters.ts";
 import { refuseLossByRename } from "../checks/refused-drops.ts";

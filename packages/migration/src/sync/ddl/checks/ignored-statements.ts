@@ -1,0 +1,78 @@
+/** Warnings for a statement that a filter ignores, where later changes then do something else in the target. */
+import { type DdlStatement, type QueryEvent, quoteIdentifier, quoteTable, statementRenames, statementTables } from "@skein/mysql";
+import { dmErrors } from "../../../errors.ts";
+import { hasRows } from "../../../live/servers.ts";
+import { retiredBy } from "../../../shard/core/change.ts";
+import { isUnique } from "../../../shard/core/structure.ts";
+import { bytesOf } from "../../../target/core/meta-tables.ts";
+import { isCascading } from "../../rows/core/foreign-key-roles.ts";
+import { wouldPass } from "../core/judge-statement.ts";
+import type { DdlHandlerOptions } from "../ddl-options.ts";
+
+/** The source's parents lose these children and its keys are free again, unlike the target's. */
+export async function warnOfKeptRows(
+  { tables, router, target, definitions, beforeExecute }: DdlHandlerOptions,
+  statement: DdlStatement,
+  event: QueryEvent,
+  signal: AbortSignal,
+): Promise<void> {
+  if (statement.kind !== "dropTables" && statement.kind !== "truncateTable") return;
+  for (const { schema = event.schema, name } of statementTables(statement)) {
+    const route = router.route(schema, name);
+    const { foreignKeys = [], indexes = [] } = (await tables.targetDefinition(route.schema, route.table, signal)) ?? {};
+    const table = quoteTable(schema, name);
+    const warn = (gap: string) => definitions.warn(`${table} ${gap}`, () => dmErrors.filterGap([table, gap]));
+    if (foreignKeys.some(({ onDelete, onUpdate }) => isCascading([onDelete, onUpdate])))
+      warn("a filter has kept its rows, but the target's foreign key still cascades the changes of their parents");
+    if (statement.kind !== "truncateTable" || !indexes.some(({ kind }) => isUnique(kind))) continue;
+    await beforeExecute();
+    if (await hasRows(target, bytesOf(quoteTable(route.schema, route.table)), signal))
+      warn(
+        "a filter has kept its rows from a TRUNCATE, so a new row can take the key of a kept one, which stops the task or replaces that row",
+      );
+  }
+}
+
+/** The definitions agree again once the partition with other bounds is dropped. */
+export async function warnOfKeptPartitions(
+  { tables, router, eventFilter, definitions }: DdlHandlerOptions,
+  statement: DdlStatement,
+  event: QueryEvent,
+  signal: AbortSignal,
+): Promise<void> {
+  if (statement.kind !== "alterTable" || !statement.changes.some(({ kind }) => movingBounds.has(kind))) return;
+  const { schema = event.schema, name } = statement.table;
+  const passes = (verb: string) => wouldPass(eventFilter, { schema, name }, ["alter table", `${verb} table partition`]);
+  if (!["drop", "truncate", "exchange"].some(passes)) return;
+  const route = router.route(schema, name);
+  if ((await tables.targetDefinition(route.schema, route.table, signal))?.partitioning === undefined) return;
+  const table = quoteTable(schema, name);
+  const gap = "a filter has kept its partitions as they were, so a later statement on one can remove other rows than in the source";
+  definitions.warn(`${table} ${gap}`, () => dmErrors.filterGap([table, gap]));
+}
+
+const movingBounds: ReadonlySet<string> = new Set(["partitionBy", "addPartition", "coalescePartition", "reorganizePartition"]);
+
+/** If it gives a name to another table or column, the target keeps the old one under that name. */
+export async function warnOfReusedNames(
+  { tables, router, definitions }: DdlHandlerOptions,
+  statement: DdlStatement,
+  event: QueryEvent,
+  signal: AbortSignal,
+): Promise<void> {
+  const warn = (schema: string, table: string, what: string) => {
+    const name = quoteTable(schema, table);
+    const reason = `a filter ignored the statement that replaced ${what}`;
+    definitions.warn(`${name} ${reason}`, () => dmErrors.rowsInDoubt([name, reason]));
+  };
+  for (const { to } of statementRenames(statement)) {
+    const route = router.route(to.schema ?? event.schema, to.name);
+    if ((await tables.targetDefinition(route.schema, route.table, signal)) !== null) warn(to.schema ?? event.schema, to.name, "the table");
+  }
+  if (statement.kind !== "alterTable") return;
+  const retired = new Set(statement.changes.flatMap(retiredBy));
+  const reused = statement.changes
+    .flatMap((change) => (change.kind === "renameColumn" ? change.to : "column" in change ? change.column.name : []))
+    .find((name) => retired.has(name.toLowerCase()));
+  if (reused !== undefined) warn(statement.table.schema ?? event.schema, statement.table.name, `the column ${quoteIdentifier(reused)}`);
+}

@@ -1,0 +1,79 @@
+/** Guards the rows that filters have kept in the target against an ALTER that was meant for the source's. */
+import {
+  type DdlStatement,
+  ddlEventTypes,
+  type QueryEvent,
+  quoteTable,
+  splitStatement,
+  sqlModeNames,
+  type TableDefinition,
+} from "@skein/mysql";
+import { dmErrors } from "../../../errors.ts";
+import { hasRows } from "../../../live/servers.ts";
+import { valueLoss } from "../../../shard/core/value-loss.ts";
+import { bytesOf } from "../../../target/core/meta-tables.ts";
+import { nullWhenClosed } from "../../../target/target-errors.ts";
+import { excerpt } from "../../core/excerpt.ts";
+import { sessionFacts } from "../core/ddl-session.ts";
+import { wouldPass } from "../core/judge-statement.ts";
+import { convertsValues, effectsOfOtherRows, type RowEffect } from "../core/row-set-effects.ts";
+import type { PlaceName } from "../core/written-statement.ts";
+import type { DdlHandlerOptions } from "../ddl-options.ts";
+import { passingParts } from "../logged-ddl.ts";
+
+/** Throws 36061 if the ALTER would destroy what a filter has kept, or if its outcome for one row depends on which others the table has. */
+export async function refuseAlterOfFilteredRows(
+  options: DdlHandlerOptions,
+  { schema, name }: PlaceName,
+  statements: () => readonly DdlStatement[] | null,
+  event: QueryEvent,
+  signal: AbortSignal,
+): Promise<void> {
+  const { mayHaveKeptRows, tables, router, target, beforeExecute } = options;
+  if (!mayHaveKeptRows(schema, name) || !tables.isWanted(schema, name) || tables.isCopied(schema, name, event.end)) return;
+  const route = router.route(schema, name);
+  const there = await tables.presentTargetDefinition(route.schema, route.table, signal).catch(nullWhenClosed);
+  if (there === null) return;
+  const effects = passingParts(options, statements() ?? [], event).flatMap((part) => [
+    ...effectsOfOtherRows(part, there),
+    ...roundedDigits(options, { schema, name }, part, there),
+  ]);
+  for (const { effect, condition } of effects) {
+    await beforeExecute();
+    if (!(await hasRows(target, bytesOf(`${quoteTable(route.schema, route.table)} WHERE ${condition}`), signal))) continue;
+    const problem = `filters may have left the target with other rows than the source, so it would ${effect}`;
+    throw dmErrors.ddlJob([excerpt(event.sql)], new Error(`${problem}; make the change there by hand, and use \`binlog skip\``));
+  }
+}
+
+/** After a filter has ignored a lower precision, any MODIFY of the column repeats it, and is no decrease in the source. */
+function roundedDigits({ eventFilter }: DdlHandlerOptions, table: PlaceName, part: DdlStatement, there: TableDefinition): RowEffect[] {
+  const decrease = "precision decrease";
+  if (!ddlEventTypes(part, there).includes(decrease)) return [];
+  const own = ddlEventTypes(part);
+  const isRepeated = wouldPass(eventFilter, table, own) && !wouldPass(eventFilter, table, [...own, decrease]);
+  return isRepeated ? [{ effect: "round the digits that they have kept", condition: "TRUE" }] : [];
+}
+
+/** Both families have it at this bit. */
+const strictAllTables = 1n << 22n;
+
+/** A lenient ALTER that narrows a column would cut or replace the values of rows that only the target has, so there it runs in strict mode. */
+export async function strictForKeptRows(
+  { mayHaveKeptRows, tables, router, flavor, collationNames }: DdlHandlerOptions,
+  { schema, name }: PlaceName,
+  statements: () => readonly DdlStatement[] | null,
+  event: QueryEvent,
+  signal: AbortSignal,
+): Promise<QueryEvent> {
+  const sqlMode = event.sqlMode ?? 0n;
+  const isStrict = sqlModeNames(sqlMode, flavor).some((mode) => mode.startsWith("STRICT_"));
+  if (isStrict || !tables.isWanted(schema, name) || !mayHaveKeptRows(schema, name)) return event;
+  const route = router.route(schema, name);
+  const there = await tables.presentTargetDefinition(route.schema, route.table, signal).catch(nullWhenClosed);
+  const conversions = (statements() ?? [])
+    .flatMap(splitStatement)
+    .filter((part) => part.kind === "alterTable" && part.changes.some(convertsValues));
+  const narrows = there !== null && valueLoss(conversions, there, flavor, sessionFacts(event, collationNames)) !== null;
+  return narrows ? { ...event, sqlMode: sqlMode | strictAllTables } : event;
+}
