@@ -15,6 +15,7 @@ import type { ComparedTable } from "./core/compared-table.ts";
 import { Ledger, type Look } from "./core/ledger.ts";
 import type { Difference, RowKey } from "./core/rows.ts";
 import type { SampleWindow } from "./core/sample-window.ts";
+import { hasHangingCommits } from "./hanging-commits.ts";
 import { RowComparer } from "./row-comparer.ts";
 
 export interface LiveOptions extends CatalogOptions {
@@ -148,7 +149,8 @@ export class LiveComparison {
   }
 
   async check(signal: AbortSignal): Promise<void> {
-    const look = { round: ++this.#round, passed: this.#passed, nowMs: this.#options.world.clock.monotonicMs() };
+    const passed = (await this.#mayMisjudgeSuspects(signal)) ? 0 : this.#passed;
+    const look = { round: ++this.#round, passed, nowMs: this.#options.world.clock.monotonicMs() };
     const queue = this.open.values();
     await using group = new TaskGroup(signal);
     for (let lane = 0; lane < this.#options.lanes; lane++)
@@ -159,6 +161,12 @@ export class LiveComparison {
     if (this.open.length === 0) return;
     if (this.#waiting.length >= roundsWaitingMax) this.#waiting.pop();
     this.#waiting.push({ round: look.round, ends: await this.ends(signal) });
+  }
+
+  async #mayMisjudgeSuspects(signal: AbortSignal): Promise<boolean> {
+    if (!this.open.some(({ ledger }) => ledger.hasSuspects)) return false;
+    const hanging = await Promise.all(this.#logs.map(({ server }) => hasHangingCommits(this.#options.world.clock, server, signal)));
+    return hanging.includes(true);
   }
 
   async #checkTable(watched: WatchedTable, look: Look, signal: AbortSignal): Promise<void> {

@@ -11,6 +11,7 @@ import { ChangeLog, isAtOrAfter, type LogMark } from "./change-log.ts";
 import { ChangeReader, Changes } from "./core/changes.ts";
 import type { ComparedTable, Side } from "./core/compared-table.ts";
 import type { Scope } from "./core/scope.ts";
+import { hasHangingCommits } from "./hanging-commits.ts";
 import type { Readers, Servers } from "./servers.ts";
 
 export interface RowCounts {
@@ -39,6 +40,7 @@ const changedRowsMax = 100_000;
 export async function countRows(options: CountOptions, pairing: Pairing, signal: AbortSignal): Promise<RowCounts | null> {
   const first = await countOnce(options, pairing, signal);
   if (first === null || first.source === first.target) return first;
+  if (await hasHangingCommits(options.world.clock, options.servers.at(0), signal)) return null;
   const second = await countOnce(options, pairing, signal);
   // A MERGE table and its parts change by each other's events.
   const hasAliases = pairing.table?.sources.some(({ definition }) => /myisam/i.test(definition.engine ?? "")) === true;

@@ -1,9 +1,17 @@
-import { startMariadb } from "@skein/servers";
+import { startMariadb, startMysql } from "@skein/servers";
 import { expect, test } from "vitest";
-import { prepare } from "../sync/testing/history.ts";
-import { never, start, synced, world } from "../sync/testing/running-unit.ts";
+import type { SubtaskConfig } from "../config/subtask-config.ts";
+import { comparingRows, prepare } from "../sync/testing/history.ts";
+import { comparedWarnings, never, start, synced, world } from "../sync/testing/running-unit.ts";
 import { subtaskStatus } from "../worker/status.ts";
 import { repair } from "./repair.ts";
+
+function runningTask(config: SubtaskConfig) {
+  const running = start(config);
+  const state = { stage: "Running", result: null } as const;
+  const status = async () => subtaskStatus({ name: config.name, state, step: "sync", unit: running.unit.status(), epoch: 1 });
+  return { world, subtasks: [config], status, running, [Symbol.asyncDispose]: running.kill } as const;
+}
 
 test("a repair sets members of an ENUM or SET that their names do not tell apart", async () => {
   await using source = await startMariadb(world);
@@ -12,17 +20,37 @@ test("a repair sets members of an ENUM or SET that their names do not tell apart
     CHARSET latin1 COLLATE latin1_german1_ci; INSERT INTO t VALUES (1, 2, 2, 2)`;
   const config = await prepare(source, target, { copied, logged: "DO 0" });
   await target.sql("SET sql_mode = ''; UPDATE d.t SET size = 1, marks = 1, state = 0");
-  const running = start(config);
-  await using stopping = new AsyncDisposableStack();
-  stopping.defer(running.kill);
-  await synced(running, config);
-  const state = { stage: "Running", result: null } as const;
-  const status = async () => subtaskStatus({ name: config.name, state, step: "sync", unit: running.unit.status(), epoch: 1 });
-  const task = { world, subtasks: [config], status } as const;
+  await using task = runningTask(config);
+  await synced(task.running, config);
 
   const { plan } = await repair(task, { allRows: true, apply: "" }, never);
   expect(await repair(task, { allRows: true, apply: plan }, never)).toMatchObject({ repaired: 1, remaining: [] });
   expect(await target.sql("SELECT size + 0 size, marks + 0 marks, state + 0 state FROM d.t")).toEqual([
     { size: "2", marks: "2", state: "2" },
   ]);
+});
+
+test.each([
+  ["MariaDB", startMariadb, "master", "SET GLOBAL rpl_semi_sync_master_wait_point = 'AFTER_SYNC'"],
+  ["MySQL", startMysql, "source", "INSTALL PLUGIN rpl_semi_sync_source SONAME 'semisync_source.so'"],
+] as const)("rows that wait in %s for a semi-synchronous replica are no difference", async (_name, startServer, role, setup) => {
+  await using source = await startServer(world);
+  await using target = await startServer(world);
+  const copied = "CREATE TABLE t (id INT PRIMARY KEY); INSERT t VALUES (1), (2)";
+  const config = comparingRows(await prepare(source, target, { copied, logged: "DO 0" }));
+  await target.sql("DELETE FROM d.t WHERE id = 2");
+  await source.sql(`${setup}; SET GLOBAL rpl_semi_sync_${role}_timeout = 170000, GLOBAL rpl_semi_sync_${role}_enabled = 1`);
+  const committing = source.sql("INSERT d.t VALUES (3)");
+  const isHanging = async () => (await source.sql("SHOW GLOBAL STATUS LIKE 'Rpl_semi_sync_%_wait_sessions'"))[0]?.["Value"] === "1";
+  await expect.poll(isHanging, { timeout: 30_000 }).toBe(true);
+  await using task = runningTask(config);
+  await expect.poll(() => target.sql("SELECT id FROM d.t WHERE id = 3"), { timeout: 30_000 }).toHaveLength(1);
+
+  const [early, warnings] = await Promise.all([repair(task, { allRows: true, apply: "" }, never), comparedWarnings(task.running)]);
+  expect(early).toMatchObject({ plan: "", remaining: ["`d`.`t`: 2 rows were changing and could not be compared"] });
+  expect(warnings).toEqual([]);
+
+  await source.sql(`SET GLOBAL rpl_semi_sync_${role}_enabled = 0`);
+  await committing;
+  expect((await repair(task, { allRows: true, apply: "" }, never)).lines[0]).toBe("`d`.`t`: insert 1");
 });

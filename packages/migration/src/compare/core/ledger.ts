@@ -44,7 +44,12 @@ export class Ledger {
 
   /** Every row was equal at some time, and none is under suspicion. A busy table always has newer changes. */
   get wasEqual(): boolean {
-    return this.#unproven?.size === 0 && this.rows.values().every(({ round }) => round === 0);
+    return this.#unproven?.size === 0 && !this.hasSuspects;
+  }
+
+  /** Some row has differed since it last changed. */
+  get hasSuspects(): boolean {
+    return this.rows.values().some(({ round }) => round !== 0);
   }
 
   get isEmpty(): boolean {
