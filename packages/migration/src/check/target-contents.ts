@@ -73,7 +73,7 @@ export async function outsideChildRisks(
   signal: AbortSignal,
 ): Promise<CodedError[]> {
   const own = new Set([...written].map(fold));
-  const keys = keysFromOutside(await readForeignKeys(target, quoteTable, signal, String), (table) => own.has(fold(table)));
+  const keys = keysFromOutside(await readForeignKeys(target, quoteTable, signal, { decode: String }), (table) => own.has(fold(table)));
   await limitLockWaits(target, signal);
   const risks: CodedError[] = [];
   for (const [child, parent] of new Map(keys.map((key) => [key.child, key.parent])))

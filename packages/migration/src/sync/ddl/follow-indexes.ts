@@ -33,7 +33,7 @@ export async function followReplacedIndexes(
       log.info("the target keeps an index that the source has replaced", { table: name, error });
     });
     followed.push(...tracker.apply({ kind: "alterTable", table: { schema, name }, changes: replacements }));
-    tables.forget();
+    tables.forget([]);
   }
   return followed;
 }

@@ -77,7 +77,7 @@ export class ReadBack {
 
   async after(names: readonly PlaceName[], before: Before, followed: Followed, signal: AbortSignal): Promise<TrackedChange[]> {
     const { tracker, tables, router } = this.#options;
-    tables.forget();
+    tables.forget([]);
     if (names.length === 0) return this.#follow(followed);
     const wasSame = [...before.values()].every(({ tracked, target }) =>
       tracked === undefined ? target === null : target !== null && hasSameColumns(tracked, target),
@@ -112,7 +112,7 @@ export class ReadBack {
   /** Source columns that the target lacks. */
   async missingColumns(names: readonly PlaceName[], signal: AbortSignal): Promise<string[]> {
     const { tracker, tables } = this.#options;
-    tables.forget();
+    tables.forget([]);
     const missing: string[] = [];
     for (const { schema, name } of names) {
       const target = await this.#fromTarget({ schema, name }, signal);

@@ -62,12 +62,13 @@ async function kindOf(
 
 async function atSource({ source }: Options, renames: readonly Rename[], signal: AbortSignal): Promise<Present> {
   const places = renames.flatMap(({ from, to }) => [from, to]);
-  const isOne = places.map(({ schema, name }) => `(TABLE_SCHEMA = ${quoteText(schema)} AND TABLE_NAME = ${quoteText(name)})`);
   // InnoDB reports when a DDL last touched the table's files; the times of other engines outlive a rename.
-  const { rows } = await (await source()).query(
-    "SELECT TABLE_SCHEMA, TABLE_NAME, IF(ENGINE = 'InnoDB', UNIX_TIMESTAMP(CREATE_TIME), NULL) FROM information_schema.TABLES " +
-      `WHERE TABLE_TYPE <> 'VIEW' AND (${isOne.join(" OR ")})`,
-    signal,
+  const selects = places.map(
+    ({ schema, name }) =>
+      "SELECT TABLE_SCHEMA, TABLE_NAME, IF(ENGINE = 'InnoDB', UNIX_TIMESTAMP(CREATE_TIME), NULL) FROM information_schema.TABLES " +
+      `WHERE TABLE_TYPE <> 'VIEW' AND TABLE_SCHEMA = ${quoteText(schema)} AND TABLE_NAME = ${quoteText(name)}`,
   );
+  // With OR, the server would list all its tables.
+  const { rows } = await (await source()).query(selects.join(" UNION ALL "), signal);
   return new Map(rows.map(([schema, name, seconds]) => [keyOf(schema ?? "", name ?? ""), seconds == null ? null : Number(seconds)]));
 }

@@ -90,9 +90,10 @@ export async function runAsWritten(
       (parents.length > 0 && [...names, ...parents].some(({ schema, name }) => tables.mayBeCopied(schema, name, event.end))),
   });
   if (isCreate && (await isCompressedByDefault(options, place, event.sql, signal))) session.push("innodb_compression_default = 1");
+  const routed = names.map(({ schema, name }) => route(schema, name));
   const outcome = await steps.run(
     {
-      tables: names.map(({ schema, name }) => route(schema, name)),
+      tables: routed,
       exchanged: exchanged && route(exchanged.schema ?? event.schema, exchanged.name),
       isRepeatable: names.length === 0 || /^(?:drop|truncate) table$|^drop sequence$/.test(outline.what),
       execute: async (hasRun) => {
@@ -119,7 +120,7 @@ export async function runAsWritten(
     },
     signal,
   );
-  tables.forget();
+  tables.forget(names.length > 0 ? routed : undefined);
   // A server drops none of several tables if a route has given two of them one name.
   if (outcome === "wasThere" && outline.what === "drop table" && names.length > 1)
     return await rebuilt.run(logged.statements(), event, signal);

@@ -84,3 +84,31 @@ test.each([
   const warnings = await doubtsOf(await prepare(mariadb, other, { copied, logged: "DO 0" }));
   expect(warnings.map(({ detail }) => /corrupt index (\S+)/.exec(detail)?.[1] ?? detail).sort()).toEqual(indexes);
 });
+
+/** A row after each statement makes replication ask for the keys again. */
+const changingKeys = [
+  "SET foreign_key_checks = 0; CREATE TABLE `Kïnd` (id INT PRIMARY KEY, p INT, CONSTRAINT k FOREIGN KEY (p) REFERENCES p (id) ON DELETE CASCADE)",
+  "CREATE TABLE p (id INT PRIMARY KEY); SET foreign_key_checks = 1",
+  "INSERT p VALUES (1), (2), (3), (4); INSERT `Kïnd` VALUES (1, 1), (2, 2), (3, 3), (4, 4); DELETE FROM p WHERE id = 1",
+  "RENAME TABLE p TO q",
+  "DELETE FROM q WHERE id = 2",
+  "ALTER TABLE `Kïnd` DROP FOREIGN KEY k",
+  "ALTER TABLE `Kïnd` RENAME TO c",
+  "ALTER TABLE c ADD FOREIGN KEY (id) REFERENCES q (id) ON UPDATE CASCADE",
+  "UPDATE q SET id = 9 WHERE id = 3",
+];
+
+test("follows foreign keys that come, move and go", async () => {
+  const logged = changingKeys.map((statement) => `${statement}; INSERT done VALUES (NULL)`).join(";");
+  for (const [source, target] of [
+    [mariadb, other],
+    [mariadb, mysql],
+    [mysql8, other],
+    [mariadb, mysql8],
+  ] as const) {
+    const config = await prepare(source, target, { copied: "CREATE TABLE done (id INT AUTO_INCREMENT PRIMARY KEY)", logged });
+    await catchUp(config);
+    await expectEqual(source, target, "d");
+    expect(await target.sql("SELECT id FROM d.c ORDER BY id")).toEqual([{ id: "4" }, { id: "9" }]);
+  }
+});

@@ -272,10 +272,10 @@ export class Tables {
     return unsaved;
   }
 
-  /** Call after a DDL to discard everything compiled from the definitions. */
-  forget(): void {
+  /** Call after a DDL to discard everything compiled from the definitions. `altered`: all that it changed in the target, if known. */
+  forget(altered?: readonly PlaceName[]): void {
     this.#states.clear();
-    this.#options.targets.forget();
+    this.#options.targets.forget(altered);
     this.#written.clear();
   }
 

@@ -4,14 +4,14 @@ import { hasFullText } from "../../copy/core/row-rules.ts";
 import { logsCascades } from "../../copy/source/source.ts";
 import { bytesOf } from "../../target/core/meta-tables.ts";
 import { shownTable, tableText } from "../../target/core/shown-table.ts";
-import { readForeignKeys } from "../../target/foreign-keys.ts";
 import type { Target } from "../../target/target.ts";
 import { isMissingTable, nullWhenClosed } from "../../target/target-errors.ts";
 import type { PlaceName } from "../ddl/core/written-statement.ts";
 import type { NameFolding } from "../ddl/server-defaults.ts";
-import { type ForeignKeyRole, foreignKeyRoles } from "../rows/core/foreign-key-roles.ts";
+import { type ForeignKeyLink, type ForeignKeyRole, foreignKeyRoles } from "../rows/core/foreign-key-roles.ts";
 import { outdatesPlans } from "../rows/core/outdates-plans.ts";
 import { keyOf } from "../rows/core/table-key.ts";
+import { TargetLinks } from "./target-links.ts";
 
 export interface TargetDefinitionsOptions {
   readonly target: Target;
@@ -31,12 +31,14 @@ type Roles = (key: string) => ForeignKeyRole;
 export class TargetDefinitions {
   readonly #options: TargetDefinitionsOptions;
   readonly #tables = new Map<string, TableDefinition | null>();
+  readonly #links: TargetLinks;
   #roles: Roles | null = null;
   #repeatsCascades = false;
   #hasOwnCascades: boolean | null = null;
 
   constructor(options: TargetDefinitionsOptions) {
     this.#options = options;
+    this.#links = new TargetLinks(options.target, (schema, table) => options.foldName(keyOf(schema, table)));
   }
 
   /** Until the binlog has rows without their cascades, no table has a role. */
@@ -48,7 +50,9 @@ export class TargetDefinitions {
     this.#repeatsCascades = true;
   }
 
-  forget(): void {
+  /** Without `altered`, any table may have changed. */
+  forget(altered?: readonly PlaceName[]): void {
+    this.#links.forget(altered);
     this.#tables.clear();
     this.#roles = null;
   }
@@ -65,7 +69,7 @@ export class TargetDefinitions {
   }
 
   async role(schema: string, table: string, signal: AbortSignal): Promise<ForeignKeyRole> {
-    this.#roles ??= await this.#readRoles(signal);
+    this.#roles ??= await this.#readRoles(() => this.#links.get(signal));
     return this.#roles(keyOf(schema, table));
   }
 
@@ -77,12 +81,12 @@ export class TargetDefinitions {
   /** The tables that have changed in a way that their plans do not expect. */
   async outdated(signal: AbortSignal): Promise<OutdatedTable[]> {
     const roles = this.#roles;
-    const present = roles === null ? null : await this.#readRoles(signal);
+    const present = await this.#readRoles(() => this.#links.refresh(signal));
     const found: { readonly key: string; readonly was: TableDefinition; readonly table: OutdatedTable }[] = [];
     for (const [key, was] of new Map(this.#tables)) {
       if (was === null) continue;
       const now = await this.#read(was.schema, was.name, signal).catch(nullWhenClosed);
-      const hasOtherRole = roles?.(key) !== present?.(key);
+      const hasOtherRole = roles !== null && roles(key) !== present(key);
       const hasNewFullText = now !== null && hasFullText(now) && !hasFullText(was);
       if (hasOtherRole || hasNewFullText || (now !== null && outdatesPlans(was, now)))
         found.push({ key, was, table: { schema: was.schema, name: was.name, hasOtherRole, hasNewFullText } });
@@ -102,10 +106,9 @@ export class TargetDefinitions {
     }
   }
 
-  async #readRoles(signal: AbortSignal): Promise<Roles> {
+  async #readRoles(readLinks: () => Promise<readonly ForeignKeyLink[]>): Promise<Roles> {
     if (!this.#repeatsCascades) return () => "none";
-    const { target, foldName: fold } = this.#options;
-    const roles = foreignKeyRoles(await readForeignKeys(target, (schema, table) => fold(keyOf(schema, table)), signal));
-    return (key) => roles.get(fold(key)) ?? "none";
+    const roles = foreignKeyRoles(await readLinks());
+    return (key) => roles.get(this.#options.foldName(key)) ?? "none";
   }
 }

@@ -29,7 +29,7 @@ const answers: readonly (readonly [RegExp, (server: SchemaServer, subject: strin
     /^SELECT TABLE_SCHEMA, TABLE_NAME, TABLE_TYPE/,
     (server) => names(server).map((name) => [...name, "BASE TABLE", "InnoDB", "0", "0", "0"]),
   ],
-  [/REFERENTIAL_CONSTRAINTS$/, () => []],
+  [/REFERENTIAL_CONSTRAINTS\b/, () => []],
   [/^SELECT MAX\(ENGINE\)/, () => [["InnoDB", "InnoDB"]]],
   [/^SELECT MAX\(LOCATE/, () => [["0", "0"]]],
   [/^SELECT 1 FROM information_schema.engines/, () => [["1"]]],

@@ -132,7 +132,7 @@ export class RebuiltDdl {
       .map(({ to }) => ({ schema: to.schema ?? event.schema, table: to.name }))
       .filter(({ schema, table }) => tables.current(schema, table) !== null && !tables.isCopied(schema, table, event.end));
     for (const { schema, table } of outdated) tracker.removeTable(schema, table);
-    tables.forget();
+    tables.forget([]);
     return { ...nothingDone, outdated };
   }
 
@@ -318,7 +318,11 @@ export class RebuiltDdl {
     if (suspended !== null) await run(await suspended.enforcing());
     if (statement.kind !== "alterDatabase" || setsCharset(statement)) this.#warnOfCollations(changes);
     if (database !== undefined) this.#options.charsets.follow(database, setsCharset(statement) ? (tracker.schema(database) ?? null) : null);
-    tables.forget();
+    tables.forget(
+      database === undefined
+        ? names.map(({ schema, name }) => router.route(schema, name)).map(({ schema, table }) => ({ schema, name: table }))
+        : undefined,
+    );
     if (skipped.length > 0) await checkSkipped(this.#options, skipped, names, event, signal);
     await this.#checkNumbers(statement, before, names[0], signal);
     log.info("DDL is applied", { sql: excerpt(event.sql), target: target.flavor });
@@ -369,7 +373,7 @@ export class RebuiltDdl {
       if (!isCodedError(error)) throw error;
       log.warn("a statement that is left out could not be tracked", { sql: excerpt(event.sql), error });
     }
-    tables.forget();
+    tables.forget([]);
     return { ...nothingDone, changes };
   }
 
