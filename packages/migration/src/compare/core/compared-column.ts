@@ -13,6 +13,7 @@ import {
   type Value,
 } from "@skein/mysql";
 import { bytesOf } from "../../target/core/meta-tables.ts";
+import { isShortYear, shortYearLiteral, wholeYear } from "../../target/core/short-years.ts";
 import { confusesMembers } from "../../target/core/twin-members.ts";
 import { canonicalJson } from "./canonical-json.ts";
 
@@ -35,6 +36,7 @@ export function columnForm(types: readonly ColumnType[], hasJsonTypes = true): C
   const are = (...families: string[]) => types.every(({ name }) => families.includes(typeFacts[name].family));
   const share = (fact: (type: ColumnType) => unknown) => new Set(types.map(fact)).size === 1;
   const isSameType = share(({ name, decimals = 0 }) => `${name} ${decimals}`);
+  if (types.some(isShortYear) && types.every(({ name }) => name === "year")) return withCentury(types);
   if (are("integer", "bit")) return exactNumber;
   if (are("integer", "bit", "decimal")) return { ...exactNumber, normalize: isSameType ? null : withoutTrailingZeros };
   if (are("float")) return floatNumber;
@@ -80,6 +82,16 @@ const exactNumber: ColumnForm = {
   literal: (value) => (plainNumber.test(value) ? value : quoteByteString(value)),
   charset: "ascii",
 };
+
+/** No row is looked up by such a value, which would match several centuries. */
+function withCentury(types: readonly ColumnType[]): ColumnForm {
+  return {
+    ...opaque,
+    select: (sql, type) => (isShortYear(type) ? `IF(${wholeYear(sql)} = ${shortYearLiteral(0)}, 0, ${wholeYear(sql)})` : `${sql}+0`),
+    literal: isShortYear(types.at(-1)) ? shortYearLiteral : exactNumber.literal,
+    charset: "ascii",
+  };
+}
 
 const floatNumber: ColumnForm = {
   ...opaque,

@@ -23,6 +23,7 @@ import {
   typeFacts,
 } from "@skein/mysql";
 import { bytesOf } from "../../target/core/meta-tables.ts";
+import { isShortYear } from "../../target/core/short-years.ts";
 import { type Comparison, utcComparison } from "./utc-time.ts";
 
 export type Bound = readonly string[] | null;
@@ -49,8 +50,8 @@ const isAsciiText = (name: TypeName) => {
 };
 
 /** Types whose values compare the same as a literal as they are ordered in the index. */
-function isOrdered({ type: { name } }: ColumnDefinition): boolean {
-  return isDigits(name) || isAsciiText(name) || isSizedType(name);
+function isOrdered({ type }: ColumnDefinition): boolean {
+  return !isShortYear(type) && (isDigits(type.name) || isAsciiText(type.name) || isSizedType(type.name));
 }
 
 /** MariaDB sorts a CHAR with a NO PAD collation with its padding and compares it without, so ranges of it miss rows. */

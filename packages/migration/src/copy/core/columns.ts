@@ -29,6 +29,7 @@ import {
 import { hasOwnForm } from "../../target/core/definition-differences.ts";
 import { againstDriftSql, mayDrift } from "../../target/core/drifting-doubles.ts";
 import { bytesOf } from "../../target/core/meta-tables.ts";
+import { isShortYear, wholeYear } from "../../target/core/short-years.ts";
 import { hasTwins } from "../../target/core/twin-members.ts";
 import type { EncodedColumn } from "./encode-rows.ts";
 import { utcValue } from "./utc-time.ts";
@@ -135,7 +136,7 @@ function selected(column: ColumnDefinition, target: ColumnDefinition | undefined
   const { name, type } = column;
   if (mayDrift(column, target)) return againstDriftSql(nameOf(name));
   if (type.name === "timestamp" && isInAnyZone) return utcValue(nameOf(name));
-  if (type.name === "year" && type.length === 2) return `YEAR(${nameOf(name)})`;
+  if (isShortYear(type)) return wholeYear(nameOf(name));
   const hidesDigits = type.name === "double" && type.decimals !== undefined && familyOf(target) === "float";
   return type.name === "float" || hidesDigits ? `${nameOf(name)} * 1e0` : nameOf(name);
 }

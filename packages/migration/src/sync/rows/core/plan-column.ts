@@ -16,6 +16,7 @@ import { dmErrors } from "../../../errors.ts";
 import { againstDrift, mayDrift } from "../../../target/core/drifting-doubles.ts";
 import { memberText } from "../../../target/core/member-text.ts";
 import { bytesOf } from "../../../target/core/meta-tables.ts";
+import { isShortYear, shortYearLiteral, wholeYear } from "../../../target/core/short-years.ts";
 import { changesValue, replacesNull } from "../../../target/core/strictness.ts";
 import { defaultSqlFor } from "../../core/column-defaults.ts";
 import { lacksCharset } from "../../tables/core/first-structure.ts";
@@ -36,6 +37,8 @@ export interface PlanColumn {
   readonly comparable: (value: Value) => ByteString;
   /** ` = 'x'`, ` IS NULL`: for rows that have no key. */
   readonly matches: (value: Value) => ByteString;
+  /** Even in a key, `comparable` alone may find other values too. */
+  readonly needsMatches?: boolean;
   /** `_latin1`: the charset that a literal has to name; empty when its bytes are right as they are. */
   readonly introducer: ByteString;
   /** How the column compares with non-literal text; null if it has no collation. */
@@ -101,7 +104,7 @@ export function planColumn(
   const { packed } = typeFacts[source.type.name];
   const asText = isStoredAsText && packed !== undefined ? packedTexts[packed.notation] : null;
   const refusesNull = target !== undefined && replacesNull(source, target);
-  const isShortYear = target?.type.name === "year" && target.type.length === 2;
+  const isShort = isShortYear(target?.type);
   const literal = (value: Value): ByteString => {
     if (value === null && refusesNull) throw dmErrors.valueChanged([target.name, "NULL"]);
     if (value === null) return "NULL";
@@ -110,8 +113,7 @@ export function planColumn(
     if (isUtf8) refuseMalformed(label, value);
     if (numberOf !== null) return numberOf(value);
     if (changes?.(value) === true) throw dmErrors.valueChanged([target?.name ?? source.name, String(value)]);
-    // In a YEAR(2), 0 means 2000. Only a year out of range stores the zero.
-    if (isShortYear && value === 0) return "1900";
+    if (isShort && value === 0) return shortYearLiteral(value);
     if (typeof value === "string") return isNumber && digits.test(value) ? value : introducer + quoteByteString(value);
     if (isFloat && value === 0 && Object.is(value, -0)) return "-0e0";
     if (drifts) return String(againstDrift(Number(value)));
@@ -161,7 +163,20 @@ export function planColumn(
             dropsBlanks: target?.type.name === "char" && source.type.name !== "char",
           },
   };
+  if (isShort && source.type.name === "year") return withCentury(column);
   return numberOf === null && source.type.members?.includes("") === true ? withMemberText(column, source) : column;
+}
+
+function withCentury(column: PlanColumn): PlanColumn {
+  const sql = wholeYear(column.sqlName);
+  // The first half lets an index serve.
+  const matches = (value: Value) => `${value === 0 ? " IS NOT NULL" : ` = ${value}`} AND ${sql} = ${shortYearLiteral(value)}`;
+  return {
+    ...column,
+    needsMatches: true,
+    matches: (value) => (value === null ? column.matches(value) : matches(value)),
+    image: { sql, literal: shortYearLiteral, select: sql, selected: shortYearLiteral },
+  };
 }
 
 /** The numbers that stand for ambiguous values mean something else in a column without the same members. */

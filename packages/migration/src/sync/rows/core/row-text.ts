@@ -30,14 +30,20 @@ export function keyText(plan: TablePlan, row: Row): ByteString {
   return `(${key
     .map((part) => {
       const column = plan.columns[part] as PlanColumn;
-      return `${column.sqlName}=${column.comparable(valueOf(column, row))}${plan.hasStricterKey ? sameBytes(column, row) : ""}`;
+      return keyPartText(column, row) + (plan.hasStricterKey ? sameBytes(column, row) : "");
     })
     .join(" AND ")})`;
 }
 
+/** The condition that a key's column has the row's value, which is not NULL. */
+export function keyPartText(column: PlanColumn, row: Row): ByteString {
+  const value = valueOf(column, row);
+  return column.sqlName + (column.needsMatches === true ? column.matches(value) : `=${column.comparable(value)}`);
+}
+
 /** Keys are values after `IN`, else conditions. */
-export function isValueList({ key, hasStricterKey }: TablePlan): boolean {
-  return key?.length === 1 && !hasStricterKey;
+export function isValueList({ key, columns, hasStricterKey }: TablePlan): boolean {
+  return key?.length === 1 && !hasStricterKey && columns[key[0] as number]?.needsMatches !== true;
 }
 
 /** Comparing by collation can use an index but may match another row, so compare the bytes as well. */

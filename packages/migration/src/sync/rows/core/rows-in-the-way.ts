@@ -2,7 +2,7 @@
 import type { ByteString, Row } from "@skein/mysql";
 import { differsIn, isUpserted } from "./own-columns.ts";
 import type { PlanColumn } from "./plan-column.ts";
-import { valueOf, whereText } from "./row-text.ts";
+import { keyPartText, valueOf, whereText } from "./row-text.ts";
 import type { TablePlan } from "./table-plan.ts";
 
 /** The condition for rows that hold a unique value of `row`, except the one with the key of `kept`. Null if there can be none. */
@@ -27,7 +27,7 @@ function holders(plan: TablePlan, row: Row, isSought: (parts: readonly number[],
     if (parts === null || !isSought(parts, at)) return [];
     const columns = parts.map((part) => plan.columns[part] as PlanColumn);
     if (columns.some((column) => column.sourceIndex >= 0 && valueOf(column, row) === null)) return [];
-    return [columns.map((column) => `${column.sqlName}=${column.comparable(valueOf(column, row))}`).join(" AND ")];
+    return [columns.map((column) => keyPartText(column, row)).join(" AND ")];
   });
   return conditions.length === 0 ? null : `(${conditions.join(" OR ")})`;
 }
