@@ -1,7 +1,7 @@
 /** Shared state of a running copy: its tables, its target and their recorded progress. */
 
 import type { Semaphore, World } from "@skein/base";
-import { type ByteString, type Position, quoteByteString, type TableDefinition } from "@skein/mysql";
+import { type ByteString, type Position, quoteByteString, quoteTable, type TableDefinition } from "@skein/mysql";
 import type { SubtaskConfig } from "../config/subtask-config.ts";
 import type { Route, Router } from "../filter/core/router.ts";
 import type { TaskSubtasks } from "../shard/key-collisions.ts";
@@ -46,6 +46,8 @@ export interface CopyRun {
   readonly schemaTurn: Semaphore;
   readonly router: Router;
   readonly tables: CopyTable[];
+  /** The same, by the quoted name of their target. Filled by `registerTables`. */
+  byTarget: ReadonlyMap<string, readonly CopyTable[]>;
   /** Condition of the user on every table's rows. */
   readonly where: RowCondition | null;
   /** LOAD DATA may be used where it is exact. */
@@ -151,8 +153,8 @@ export async function saveWhole(
 }
 
 /** Other source tables with the same target table. */
-export function sharing({ tables }: CopyRun, table: CopyTable): CopyTable[] {
-  return tables.filter((one) => one !== table && one.route.schema === table.route.schema && one.route.table === table.route.table);
+export function sharing({ byTarget }: CopyRun, table: CopyTable): CopyTable[] {
+  return (byTarget.get(quoteTable(table.route.schema, table.route.table)) ?? []).filter((one) => one !== table);
 }
 
 /** Whether the target table has rows of other tables, of this source or another. */

@@ -34,7 +34,8 @@ import { type CopyRun, type CopyTable, move, saveWhole, type TableReading } from
 import { type CopyTableRow, createCopyStore, createCopyTables } from "./copy-store.ts";
 import { argumentsOf, askedTables, type Consistency } from "./core/extra-args.ts";
 import { etaSeconds, openTotal, RateMeter } from "./core/rate.ts";
-import { nextWork } from "./core/table-state.ts";
+import { type NextWork, nextWork } from "./core/table-state.ts";
+import { WorkQueue } from "./core/work-queue.ts";
 import { copyChunk, cutChunk } from "./rows/copy-chunk.ts";
 import { PreparedStatements } from "./rows/prepared-writer.ts";
 import { replacesDuplicates } from "./rows/row-writer.ts";
@@ -236,6 +237,7 @@ class CopyUnit implements Unit {
       isJsonExact: hasJsonTable(source) && hasJsonTable(target),
       router,
       tables: this.#tables,
+      byTarget: new Map(),
       where: await sourceWork(() => readRowCondition(source, config, this.#world.clock.nowMs(), signal), signal),
       canPrepare: writer === "auto" && !target.isTiDB, // it plans a prepared statement again for each execution
       wantsOneMoment: config.mode === "full" && asked.consistency === null,
@@ -248,7 +250,7 @@ class CopyUnit implements Unit {
       countOpen: (rows, bytes) => {
         this.#open.rows += rows;
         this.#open.bytes += bytes;
-        if (rows > 0 && this.#sentMeter.isDue(this.#world.clock.monotonicMs())) this.#note();
+        if (rows > 0) this.#note();
       },
     };
     const storage = config.mode === "full" ? await sourceWork(() => readStorage(source, signal), signal) : null;
@@ -313,17 +315,30 @@ class CopyUnit implements Unit {
       own.add(connection);
       return check(connection, inner);
     };
+    const queue = new WorkQueue<CopyTable>();
+    const release = (tables: readonly CopyTable[]) => {
+      for (const line of Map.groupBy(tables, ({ kind }) => kind).values()) queue.addLine(line);
+      this.#wakeAll();
+    };
+    release(this.#tables.filter(({ state }) => state.kind === "waiting"));
+    const turnOf = turns(this.#tables);
+    const next = (takes: "rows first" | "indexes"): NextWork<CopyTable> => {
+      const candidates = queue.candidates();
+      // They wait for a snapshot that is yet to open, or for tables of the next round.
+      const areBlocked = candidates.every((table) => table.state.kind === "waiting" && turnOf(table) === null);
+      return areBlocked ? { kind: "done" } : nextWork(candidates, takes, turnOf);
+    };
     await using group = new TaskGroup(signal);
     this.#isOpening = snapshots.length > 0;
     group.spawn(async (inner) => {
       const isStopping = () => this.#stopping;
       const moved = (waiting: AbortSignal) => this.#sleepUntilWoken(waiting);
-      await openSnapshots(run, snapshots, { consistency, threads, admit, own, isStopping, wake: () => this.#wakeAll(), moved }, inner);
+      await openSnapshots(run, snapshots, { consistency, threads, admit, own, isStopping, release, moved }, inner);
       this.#isOpening = false;
       this.#wakeAll();
     });
-    for (let index = 0; index < threads; index++) group.spawn((inner) => this.#work(run, "rows first", admit, inner));
-    for (let index = 0; index < builders(threads); index++) group.spawn((inner) => this.#work(run, "indexes", admit, inner));
+    for (let index = 0; index < threads; index++) group.spawn((inner) => this.#work(run, () => next("rows first"), admit, inner));
+    for (let index = 0; index < builders(threads); index++) group.spawn((inner) => this.#work(run, () => next("indexes"), admit, inner));
     await group.join();
   }
 
@@ -365,12 +380,12 @@ class CopyUnit implements Unit {
    * A worker copies chunks over its own source connection until none remain. A builder only finishes tables: index builds use one core
    * and wait for the disk, so overlapping them with row copies saves time.
    */
-  async #work(run: CopyRun, takes: "rows first" | "indexes", admit: Admission, signal: AbortSignal): Promise<void> {
+  async #work(run: CopyRun, take: () => NextWork<CopyTable>, admit: Admission, signal: AbortSignal): Promise<void> {
     await using link = new SourceLink(this.#world, this.#config.from, signal, admit);
     for (;;) {
       await this.#options.pace?.(signal);
       if (this.#stopping) return;
-      const next = nextWork(this.#tables, takes, turns(this.#tables));
+      const next = take();
       if (next.kind === "done" && !this.#isOpening) return;
       if (next.kind === "wait" || next.kind === "done") {
         await this.#sleepUntilWoken(signal);
@@ -406,7 +421,9 @@ class CopyUnit implements Unit {
   }
 
   #note(): void {
-    const [nowMs, rows, bytes] = [this.#world.clock.monotonicMs(), this.#sum("rows"), this.#sum("bytes")];
+    const nowMs = this.#world.clock.monotonicMs();
+    if (!this.#sentMeter.isDue(nowMs)) return;
+    const [rows, bytes] = [this.#sum("rows"), this.#sum("bytes")];
     this.#committedMeter.note(nowMs, rows, bytes);
     this.#sentMeter.note(nowMs, rows + this.#open.rows, bytes + this.#open.bytes);
   }
@@ -433,11 +450,15 @@ class CopyUnit implements Unit {
  * rest, so that the snapshot is released early.
  */
 function turns(tables: readonly CopyTable[]): (table: CopyTable) => number | null {
-  const isOpen = (kind: CopyTable["kind"]) => tables.some((table) => table.kind === kind && table.state.kind !== "finished");
-  const [sequences, others] = [isOpen("sequence"), isOpen("table")];
+  const unfinished = Map.groupBy(tables, ({ kind }) => kind);
+  const isOpen = (kind: CopyTable["kind"]) => {
+    const left = unfinished.get(kind) ?? [];
+    while (left.at(-1)?.state.kind === "finished") left.pop();
+    return left.length > 0;
+  };
   return ({ kind, snapshot }) => {
     if (kind === "sequence") return 0;
-    if (sequences || (kind === "merge" && others)) return null;
+    if (isOpen("sequence") || (kind === "merge" && isOpen("table"))) return null;
     return snapshot === null ? 2 : snapshot.shared.isFree ? 1 : null;
   };
 }

@@ -42,7 +42,7 @@ export interface SnapshotPlan {
 }
 
 /**
- * Parks the tables that need a snapshot and releases the others to the workers. Every table is parked or finished before.
+ * Parks the tables that need a snapshot and releases the others to the workers. No table is in progress before.
  *
  * @param consistency null: snapshots only where they are needed
  */
@@ -112,14 +112,14 @@ export async function openSnapshots(
     /** The connections that were admitted. */
     readonly own: ReadonlySet<Connection>;
     readonly isStopping: () => boolean;
-    /** Tables were released. */
-    readonly wake: () => void;
+    /** Gives the workers the tables of one snapshot. */
+    readonly release: (tables: readonly CopyTable[]) => void;
     /** Returns when a table has moved. */
     readonly moved: (signal: AbortSignal) => Promise<void>;
   },
   signal: AbortSignal,
 ): Promise<void> {
-  const { consistency, threads, admit, own, isStopping, wake, moved } = options;
+  const { consistency, threads, admit, own, isStopping, release, moved } = options;
   for (const { tables, isLocked, optional } of plans) {
     if (isStopping()) return;
     for (const table of tables) {
@@ -158,8 +158,10 @@ export async function openSnapshots(
     }
     await using watch = new TaskGroup(signal);
     watch.spawn((inner) => releaseIfHeldUp(run, opened, own, inner));
-    wake();
-    while (!isStopping() && !tables.every(({ state }) => state.kind === "parked" || isRead(state))) await moved(watch.signal);
+    release(tables);
+    const isDone = ({ state }: CopyTable) => state.kind === "parked" || isRead(state);
+    // Tables are read in their order, so the search from the end is short until the last ones.
+    while (!isStopping() && tables.findLast((table) => !isDone(table)) !== undefined) await moved(watch.signal);
     // A lock would keep the source's writers waiting.
     if (isLocked || run.config.mode !== "full" || run.config.syncer.compareRows === false) continue;
     while (!isStopping() && !shared.isFree) await moved(watch.signal);

@@ -48,6 +48,14 @@ async function copyWith(
   return { config, replicate: () => catchUp(config, world, state) };
 }
 
+test("a MERGE table waits for the next round if another table has to be planned again", async () => {
+  const merged =
+    "CREATE TABLE y (id INT PRIMARY KEY) ENGINE=MyISAM; CREATE TABLE m (id INT PRIMARY KEY) ENGINE=MERGE UNION=(y); INSERT y VALUES (1)";
+  const { replicate } = await copyWith([mariadb10, mariadb11], "DO 0", {}, "DO 0", merged, "ALTER TABLE u DROP PRIMARY KEY");
+  await replicate();
+  expect(await expectEqual(mariadb10, mariadb11, "d")).toBe(3);
+});
+
 describe.each([
   ["its own", "d"],
   ["another", "e"],

@@ -1,6 +1,6 @@
 /** Which tables a copy has to do. The list grows while it runs, since the source may get new ones. */
 
-import type { Connection } from "@skein/mysql";
+import { type Connection, quoteTable } from "@skein/mysql";
 import type { TableFilter } from "../../filter/core/table-filter.ts";
 import { checkOtherShards } from "../checks/lost-shards.ts";
 import { claimPlans } from "../copy-plans.ts";
@@ -12,6 +12,8 @@ import { listTables, type SourceTable } from "../source/source.ts";
 import { sourceWork } from "../source/source-link.ts";
 import { registerTargets } from "./register-targets.ts";
 import { createEmptySchemas, forgetTable } from "./table-place.ts";
+
+const nameOf = ({ schema, table }: { readonly schema: string; readonly table: string }) => quoteTable(schema, table);
 
 /** Adds the tables that the run does not know yet, also to those `stored` in the target. Returns all that the source has now. */
 export async function registerTables(
@@ -27,7 +29,8 @@ export async function registerTables(
     ({ schema, table, kind }) => filter.tableAllowed(schema, table) && (kind !== "sequence" || takesSequences(target)),
   );
   await createEmptySchemas(run, wanted, filter, connection, signal);
-  const fresh = wanted.filter(({ schema, table }) => !stored.some((row) => row.schema === schema && row.table === table));
+  const storedNames = new Set(stored.map(nameOf));
+  const fresh = wanted.filter((table) => !storedNames.has(nameOf(table)));
   await saveAll(
     target,
     fresh.map(({ schema, table }) => store.registerTable(schema, table)),
@@ -36,9 +39,11 @@ export async function registerTables(
   // The task may have been started again with fewer tables. Their progress stays, in case they return.
   const known = all.filter(({ schema, table }) => schema !== "" && filter.tableAllowed(schema, table));
   const formerCount = run.tables.length;
+  const formerNames = new Set(run.tables.map(nameOf));
+  const listedByName = new Map(listed.map((table) => [nameOf(table), table]));
   for (const row of known) {
-    if (run.tables.some((table) => table.schema === row.schema && table.table === row.table)) continue;
-    const facts = listed.find(({ schema, table }) => schema === row.schema && table === row.table);
+    if (formerNames.has(nameOf(row))) continue;
+    const facts = listedByName.get(nameOf(row));
     run.tables.push({
       schema: row.schema,
       table: row.table,
@@ -57,6 +62,7 @@ export async function registerTables(
       readIn: null,
     });
   }
+  run.byTarget = Map.groupBy(run.tables, ({ route }) => nameOf(route));
   const places = run.tables.map(({ route, kind, row }) => ({ route, isFresh: kind === "table" && row.state === "waiting" }));
   await registerTargets(run, places, signal);
   await checkOtherShards(
