@@ -9,6 +9,7 @@ import {
   fullTextRisks,
   keyOrderRisks,
   memberCascadeRisks,
+  shallowCascadeRisks,
   staleDeleteRisks,
   unpaddedCharRisks,
   virtualIndexRisks,
@@ -80,6 +81,7 @@ function replicationRisks(
   const cascadesInMysqlInnodb = target.flavor === "mysql" && !target.isTiDB && !logsCascades.target;
   return [
     ...cascadeRisks(own, isMigrated),
+    ...shallowCascadeRisks(own, there, target.flavor),
     ...checkedKeyRisks(own, isMigrated, cascadesUpdates),
     ...(logsCascades.target ? memberCascadeRisks(own) : []),
     ...(target.flavor === "mariadb" ? virtualIndexRisks(there ?? own) : []),

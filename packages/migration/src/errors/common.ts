@@ -161,6 +161,12 @@ export const commonErrors = {
       `MySQL does not update the full-text indexes of ${table} when InnoDB cascades a change into it, so searches there may count or find rows that the source's do not`,
     "Please add those indexes in the target when you switch over, or run ALTER TABLE ... FORCE there before you do.",
   ),
+  shallowCascade: check(
+    26165,
+    (table: string) =>
+      `${table} is system-versioned and cascades deletes into itself, which MariaDB does for one level only, so the target may delete descendants that the source keeps`,
+    "Please delete such rows from the leaves upwards, or run `validation repair --all-rows` before you switch over.",
+  ),
   missedCascades: check(
     26133,
     (tables: string, reason: string) =>

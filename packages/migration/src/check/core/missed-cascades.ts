@@ -5,7 +5,16 @@
  */
 
 import type { CodedError } from "@skein/base";
-import { findColumn, isNoPad, quoteIdentifier, quoteTable, type TableDefinition } from "@skein/mysql";
+import {
+  findColumn,
+  hasHiddenPeriod,
+  isNoPad,
+  isRowEnd,
+  quoteIdentifier,
+  quoteTable,
+  type ServerFlavor,
+  type TableDefinition,
+} from "@skein/mysql";
 import { dmErrors } from "../../errors.ts";
 import { type ForeignKeyLink, isCascading } from "../../sync/rows/core/foreign-key-roles.ts";
 import { hasRowKey } from "./structure.ts";
@@ -100,6 +109,15 @@ export function fullTextRisks({ schema, name, foreignKeys, indexes }: TableDefin
       onDelete?.toUpperCase() === "CASCADE" || (isCascading([onDelete, onUpdate]) && columns.some((column) => searched.includes(column))),
   );
   return searched.length > 0 && isReached ? [dmErrors.cascadeOverFullText([quoteTable(schema, name)])] : [];
+}
+
+const isVersioned = (table: TableDefinition) => hasHiddenPeriod(table) || table.columns.some(isRowEnd);
+
+/** `there` is null if the target has no such table yet. */
+export function shallowCascadeRisks(own: TableDefinition, there: TableDefinition | null, targetFlavor: ServerFlavor): CodedError[] {
+  if (!isVersioned(own) || (there === null ? targetFlavor === "mariadb" : isVersioned(there))) return [];
+  const isTree = deleteLinks([own]).some(({ onDelete }) => onDelete?.toUpperCase() === "CASCADE");
+  return isTree ? [dmErrors.shallowCascade([quoteTable(own.schema, own.name)])] : [];
 }
 
 /** From MySQL to MariaDB, which compares a CHAR with its padding, so that a character and its expansion differ. */

@@ -112,3 +112,14 @@ test("follows foreign keys that come, move and go", async () => {
     expect(await target.sql("SELECT id FROM d.c ORDER BY id")).toEqual([{ id: "4" }, { id: "9" }]);
   }
 });
+
+test("a versioned tree, whose deletes MariaDB cascades for one level only, is reported unless the target does the same", async () => {
+  const copied = `CREATE TABLE t (id INT PRIMARY KEY, p INT, FOREIGN KEY (p) REFERENCES t (id) ON DELETE CASCADE) WITH SYSTEM VERSIONING;
+    INSERT t VALUES (1, NULL), (2, 1), (3, 2)`;
+  const outcome = async (target: DatabaseServer) => {
+    const doubts = await doubtsOf(await prepare(mariadb, target, { copied, logged: "DELETE FROM t WHERE id = 1" }));
+    return [await target.sql("SELECT id FROM d.t"), doubts.some(({ code }) => code === 26165)];
+  };
+  expect(await outcome(other)).toEqual([[{ id: "3" }], false]);
+  expect(await outcome(mysql8)).toEqual([[], true]);
+});
