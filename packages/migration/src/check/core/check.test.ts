@@ -126,9 +126,9 @@ describe("structures", () => {
     expect(targetProblems(text("0900_ai_ci"), text("general_ci"), target, [])).toHaveLength(1);
     const narrow = table("CREATE TABLE t (id int NOT NULL, w int NOT NULL, KEY (id)) DEFAULT CHARSET=utf8mb4");
     expect(targetProblems(plain, narrow, target, []).map(({ severity, short_error }) => `${severity}: ${short_error}`)).toEqual([
-      "warn: column `v` of `shop`.`t` is not in `shop`.`t`",
-      "warn: column `w` of `shop`.`t` has no default, and is not in `shop`.`t`",
-      "warn: key (id) of `shop`.`t` is not a primary/unique key of `shop`.`t`",
+      "warn: column `v` of `shop`.`t` is not in the target's `shop`.`t`",
+      "warn: column `w` of the target's `shop`.`t` has no default, and is not in `shop`.`t`",
+      "warn: key (id) of `shop`.`t` is not a primary/unique key of the target's `shop`.`t`",
     ]);
     const latin = table("CREATE TABLE t (id int NOT NULL PRIMARY KEY, v varchar(10)) DEFAULT CHARSET=latin1");
     expect(targetProblems(plain, latin, target, [])[0]?.short_error).toContain("charset");
@@ -136,7 +136,7 @@ describe("structures", () => {
     expect(targetProblems(documents, table("CREATE TABLE t (j longtext COLLATE utf8mb4_bin)"), target, [])).toEqual([]);
     const padded = table("CREATE TABLE t (id bigint NOT NULL PRIMARY KEY, v char(10)) DEFAULT CHARSET=utf8mb4");
     expect(targetProblems(plain, padded, target, []).map(({ short_error }) => short_error)).toEqual([
-      "column `v`: varchar 10 of `shop`.`t` is char 10 in `shop`.`t`, which may change values",
+      "column `v`: varchar 10 of `shop`.`t` is char 10 in the target's `shop`.`t`, which may change values",
     ]);
   });
 

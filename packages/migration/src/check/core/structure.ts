@@ -115,33 +115,37 @@ export function targetProblems(
   }
   const problems: CheckProblem[] = [];
   const warn = (text: string) => problems.push({ severity: "warn", short_error: text, self: quoted(source), other: name });
+  // Without a route, both have one name.
+  const there = `the target's ${name}`;
   const byName = new Map(existing.columns.map((column) => [column.name.toLowerCase(), column]));
   for (const column of source.columns) {
     const other = byName.get(column.name.toLowerCase());
-    if (other === undefined) warn(`column \`${column.name}\` of ${quoted(source)} is not in ${name}`);
+    if (other === undefined) warn(`column \`${column.name}\` of ${quoted(source)} is not in ${there}`);
     else if (column.generated === undefined && other.generated !== undefined)
-      warn(`column \`${column.name}\` of ${quoted(source)} is generated in ${name}, so its values are not migrated`);
+      warn(`column \`${column.name}\` of ${quoted(source)} is generated in ${there}, so its values are not migrated`);
     else if (mayConvert(column, other))
-      warn(`column \`${column.name}\`: ${typeText(column)} of ${quoted(source)} is ${typeText(other)} in ${name}, which may change values`);
+      warn(
+        `column \`${column.name}\`: ${typeText(column)} of ${quoted(source)} is ${typeText(other)} in ${there}, which may change values`,
+      );
     else if (column.type.name === "json" && other.type.charset === "utf8mb4") continue;
     else if (textOf(column.type.charset) !== textOf(other.type.charset)) {
       warn(
-        `column \`${column.name}\`: charset ${column.type.charset ?? ""} of ${quoted(source)} is ${other.type.charset ?? ""} in ${name}`,
+        `column \`${column.name}\`: charset ${column.type.charset ?? ""} of ${quoted(source)} is ${other.type.charset ?? ""} in ${there}`,
       );
     } else if (textOf(column.type.collation) !== textOf(other.type.collation) && !isNearest(column, other)) {
       warn(
-        `column \`${column.name}\`: collation ${column.type.collation ?? ""} of ${quoted(source)} is ${other.type.collation ?? ""} in ${name}`,
+        `column \`${column.name}\`: collation ${column.type.collation ?? ""} of ${quoted(source)} is ${other.type.collation ?? ""} in ${there}`,
       );
     }
   }
   const own = new Set([...source.columns.map((column) => column.name.toLowerCase()), ...extracted.map((column) => column.toLowerCase())]);
   for (const column of existing.columns) {
     if (own.has(column.name.toLowerCase()) || hasOwnValue(column)) continue;
-    warn(`column \`${column.name}\` of ${name} has no default, and is not in ${quoted(source)}`);
+    warn(`column \`${column.name}\` of ${there} has no default, and is not in ${quoted(source)}`);
   }
   const keys = keysOf(existing);
   for (const key of keysOf(source)) {
-    if (extracted.length === 0 && !keys.includes(key)) warn(`key (${key}) of ${quoted(source)} is not a primary/unique key of ${name}`);
+    if (extracted.length === 0 && !keys.includes(key)) warn(`key (${key}) of ${quoted(source)} is not a primary/unique key of ${there}`);
   }
   for (const wanted of extracted) {
     const column = byName.get(wanted.toLowerCase());
