@@ -52,7 +52,8 @@ export class TargetDefinitions {
 
   /** Without `altered`, any table may have changed. */
   forget(altered?: readonly PlaceName[]): void {
-    this.#links.forget(altered);
+    // TiDB lists all keys from memory, and may know a table under another letter case than the statement's.
+    this.#links.forget(this.#options.target.isTiDB ? undefined : altered);
     this.#tables.clear();
     this.#roles = null;
   }
