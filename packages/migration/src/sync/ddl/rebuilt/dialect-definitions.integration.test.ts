@@ -299,6 +299,30 @@ describe("an ALTER that the target cannot run in the source's way", () => {
     },
   );
 
+  test("also if the statement drops a column with its check", async () => {
+    expect(
+      await reportedDifferences(mariadb11, mysql8, { copied: withChecks, logged: "ALTER TABLE c RENAME COLUMN p TO q, DROP j" }),
+    ).toEqual([]);
+    expect(await enforced(mysql8)).toEqual(["YES", "YES"]);
+  });
+
+  test.each([
+    ["RENAME COLUMN id TO uid, ADD note INT", "uid"],
+    ["CHANGE id uid INT NOT NULL AFTER n, MODIFY n INT NOT NULL", "uid"],
+    ["DROP n, CHANGE id n INT NOT NULL", "n"],
+    ["RENAME COLUMN id TO n, RENAME COLUMN n TO id, FORCE", "n"],
+    ["CHANGE IF EXISTS old id BIGINT, ADD note INT", "id"],
+    ["RENAME COLUMN id TO uid, DROP j", "uid"],
+  ])("MySQL still cascades after the parent's %s", async (clauses, key) => {
+    const copied = `CREATE TABLE p (id INT PRIMARY KEY, n INT, j JSON); INSERT p VALUES (1, 11, '1'), (2, 12, '2');
+      CREATE TABLE c (id INT PRIMARY KEY, p INT, FOREIGN KEY (p) REFERENCES p (id) ON DELETE CASCADE); INSERT c VALUES (1, 1), (2, 2)`;
+    const logged = `ALTER TABLE p ${clauses}; DELETE FROM p WHERE ${key} = 1`;
+    for (const target of [mysql8, mysql9]) {
+      expect(await reportedDifferences(mariadb11, target, { copied, logged })).toEqual([]);
+      await target.sql("INSERT d.c VALUES (3, 2)");
+    }
+  });
+
   test("the checks are enforced again by the next run if this one ends after the rename", async () => {
     const config = await prepare(mariadb10, mysql8, { copied: withChecks, logged: "ALTER TABLE c RENAME COLUMN p TO parent" });
     const at = async (point: string) => {

@@ -1,0 +1,38 @@
+/**
+ * If one ALTER renames a column that a foreign key refers to and also rebuilds the table, MySQL's InnoDB keeps the old name for the key. It
+ * then stops cascading and refuses every new child, while the definitions look right. A rename by itself is safe.
+ */
+import { type AlterChange, type AlterTable, sameName } from "@skein/mysql";
+
+type Rename = Extract<AlterChange, { readonly kind: "renameColumn" }>;
+
+export function columnRenames({ changes }: AlterTable): Rename[] {
+  return changes.flatMap((change): Rename[] => {
+    if (change.kind === "renameColumn") return [{ kind: "renameColumn", from: change.from, to: change.to }];
+    const isRenamed = change.kind === "changeColumn" && change.from !== change.column.name;
+    return isRenamed ? [{ kind: "renameColumn", from: change.from, to: change.column.name }] : [];
+  });
+}
+
+/** For an ALTER whose clauses all take effect: one statement with its renames, and one with the rest. */
+export function withRenamesFirst(alter: AlterTable): AlterTable[] {
+  const renames = columnRenames(alter);
+  const setAside: Rename[] = [];
+  const rest = alter.changes.flatMap((change): AlterChange[] => {
+    if (change.kind === "renameColumn") return [];
+    if (change.kind === "changeColumn") {
+      const { column, position } = change;
+      return [{ kind: "modifyColumn", column, ...(position === undefined ? {} : { position }) }];
+    }
+    if (change.kind !== "dropColumn" || !renames.some(({ to }) => sameName(to, change.name))) return [change];
+    // Its name is needed before it goes.
+    const name = `_skein_dropped_${setAside.length}`;
+    setAside.push({ kind: "renameColumn", from: change.name, to: name });
+    return [{ kind: "dropColumn", name }];
+  });
+  if (rest.length === 0 || renames.length === 0) return [alter];
+  return [
+    { kind: "alterTable", table: alter.table, changes: [...setAside, ...renames] },
+    { ...alter, changes: rest },
+  ];
+}
