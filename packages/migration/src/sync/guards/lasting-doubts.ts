@@ -23,6 +23,7 @@ import type { LoggedDdl } from "../ddl/logged-ddl.ts";
 import { commentVersion } from "../ddl/server-defaults.ts";
 import { hasZonedBound, namedDays, type TimeZones } from "../ddl/time-zones.ts";
 import { isCascading } from "../rows/core/foreign-key-roles.ts";
+import { warnOfLostCascades } from "./lost-cascades.ts";
 
 const yearSeconds = 365 * 86_400;
 
@@ -62,6 +63,7 @@ export async function warnOfLastingDoubts(
     for (const reason of reasons) definitions.warn(`${name} ${reason}`, () => dmErrors.rowsInDoubt([name, reason]));
     await warnOfComputedDefaults(options, before, table, signal);
   }
+  await warnOfLostCascades(options, logged, signal);
 }
 
 function serversOf({ target, flavor, sourceVersion }: DdlHandlerOptions) {

@@ -123,3 +123,16 @@ test("a versioned tree, whose deletes MariaDB cascades for one level only, is re
   expect(await outcome(other)).toEqual([[{ id: "3" }], false]);
   expect(await outcome(mysql8)).toEqual([[], true]);
 });
+
+test.each([
+  ["RENAME TO q, MODIFY n BIGINT", true],
+  ["RENAME COLUMN id TO uid, MODIFY n INT NOT NULL", true],
+  ["RENAME COLUMN id TO uid, ADD KEY (n)", false],
+  ["RENAME COLUMN n TO m, FORCE", false],
+])("MySQL 8 may lose a parent's cascades with %s: %s", async (clauses, isReported) => {
+  const copied = `CREATE TABLE p (id INT PRIMARY KEY, n INT);
+    CREATE TABLE c (id INT PRIMARY KEY, p INT, FOREIGN KEY (p) REFERENCES p (id) ON DELETE CASCADE)`;
+  const doubts = await doubtsOf(await prepare(mysql8, other, { copied, logged: `ALTER TABLE p ${clauses}` }));
+  const expected = [expect.stringMatching(/`d`.`c`.*may no longer cascade/)];
+  expect(doubts.filter(({ code }) => code === 36173).map(({ detail }) => detail)).toEqual(isReported ? expected : []);
+});
