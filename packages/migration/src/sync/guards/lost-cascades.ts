@@ -1,8 +1,9 @@
 /**
- * If one ALTER rebuilds a parent and renames it or its key's column, MySQL's InnoDB may lose track of the children. The source then stops
- * cascading, which no binlog shows, while the target goes on.
+ * If one ALTER rebuilds a parent and renames it or its key's column, MySQL's InnoDB may lose track of the children. One server then stops
+ * cascading, which no binlog or definition shows, while the other goes on.
  */
 import { type AlterChange, quoteTable, statementRenames } from "@skein/mysql";
+import { logsCascades } from "../../copy/source/source.ts";
 import { dmErrors } from "../../errors.ts";
 import { readForeignKeys } from "../../target/foreign-keys.ts";
 import type { DdlHandlerOptions } from "../ddl/ddl-options.ts";
@@ -22,10 +23,12 @@ export async function warnOfLostCascades(options: DdlHandlerOptions, logged: Log
   const route = router.route(schema, name);
   const there = { schema: route.schema, name: route.table };
   if (renamed === undefined && !(await renamesKeyColumn(target, there, alter, ["parent"], signal))) return;
-  if (await tables.hasLoggedCascades(await options.source(), signal)) return;
+  const inSource = !(await tables.hasLoggedCascades(await options.source(), signal));
+  const inTarget = target.flavor === "mysql" && !target.isTiDB && !(await logsCascades(target, signal));
+  if (!inSource && !inTarget) return;
   const nameOf = (inSchema: string, table: string) => foldName(quoteTable(inSchema, table));
   const keys = (await readForeignKeys(target, nameOf, signal)).filter(({ parent }) => parent === nameOf(there.schema, there.name));
-  const reason = `one ALTER renamed and changed its parent ${quoteTable(schema, name)}, after which the source's InnoDB may no longer cascade`;
+  const reason = `one ALTER renamed and changed its parent ${quoteTable(schema, name)}, after which InnoDB in the ${inSource ? "source" : "target"} may no longer cascade`;
   for (const { child, onDelete, onUpdate } of keys)
     if (isCascading([onDelete, onUpdate])) definitions.warn(`${child} ${reason}`, () => dmErrors.rowsInDoubt([child, reason]));
 }

@@ -136,3 +136,10 @@ test.each([
   const expected = [expect.stringMatching(/`d`.`c`.*may no longer cascade/)];
   expect(doubts.filter(({ code }) => code === 36173).map(({ detail }) => detail)).toEqual(isReported ? expected : []);
 });
+
+test("a MySQL 8 target may lose a parent's cascades although the source keeps them", async () => {
+  const copied = `CREATE TABLE p (id INT PRIMARY KEY, n INT);
+    CREATE TABLE c (id INT PRIMARY KEY, p INT, FOREIGN KEY (p) REFERENCES p (id) ON DELETE CASCADE)`;
+  const doubts = await doubtsOf(await prepare(mysql, mysql8, { copied, logged: "ALTER TABLE p RENAME TO q, MODIFY n BIGINT" }));
+  expect(doubts.map(({ detail }) => detail)).toContainEqual(expect.stringContaining("in the target may no longer cascade"));
+});
