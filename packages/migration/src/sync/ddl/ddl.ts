@@ -39,6 +39,7 @@ import { type DdlWay, ddlWay } from "./core/ddl-way.ts";
 import { isIgnored, judgeSequences } from "./core/judge-statement.ts";
 import { isFailedReplacement, parseAsServer } from "./core/logged-statement.ts";
 import { type Rename, renamesOf } from "./core/rename-evidence.ts";
+import { renamesAndChanges } from "./core/renames-first.ts";
 import { encodingDifference, modeDifference } from "./core/session-differences.ts";
 import { treatmentOf } from "./core/statement-treatment.ts";
 import { dependsOnVersion } from "./core/version-differences.ts";
@@ -53,6 +54,7 @@ import { LoggedDdl } from "./logged-ddl.ts";
 import { OtherSpellings } from "./other-spellings.ts";
 import { hasOtherNames, ReadBack } from "./read-back.ts";
 import { RebuiltDdl } from "./rebuilt/rebuilt-ddl.ts";
+import { renamesParent } from "./rebuilt/renamed-keys.ts";
 import { SchemaCharsets } from "./schema-charsets.ts";
 import { commentVersion, readSessionDefaults } from "./server-defaults.ts";
 import { isView } from "./source-views.ts";
@@ -307,6 +309,8 @@ export class DdlHandler {
       way = { kind: "rebuilt", why: "the target has other names for the table's constraints" };
     if (way.kind === "asWritten" && this.#mayWantTakenName(outline, names, event))
       way = { kind: "rebuilt", why: "a table that was copied later may have the name of its constraint" };
+    if (way.kind === "asWritten" && (await this.#mayLoseChildren(logged, signal)))
+      way = { kind: "rebuilt", why: "MySQL must rename a parent in a statement of its own" };
     if (way.kind !== "nothing" && (await this.#createsNothing(outline, names, signal))) {
       await startCounterIfNew(this.#options, logged, signal);
       return nothingDone;
@@ -385,6 +389,13 @@ export class DdlHandler {
   #mayWantTakenName({ what }: StatementOutline, [table]: readonly PlaceName[], { sql, end }: QueryEvent): boolean {
     if (what !== "alter table" || table === undefined || !/\b(?:CONSTRAINT|FOREIGN)\b/i.test(sql)) return false;
     return this.#options.tables.constraintsCopiedAfter(table.schema, end).some((name) => sql.toLowerCase().includes(name));
+  }
+
+  async #mayLoseChildren(logged: LoggedDdl, signal: AbortSignal): Promise<boolean> {
+    const [alter] = this.#options.flavor === "mysql" && logged.outline?.what === "alter table" ? (logged.tryStatements() ?? []) : [];
+    return (
+      alter?.kind === "alterTable" && renamesAndChanges(alter) && (await renamesParent(this.#options, alter, logged.event.schema, signal))
+    );
   }
 
   async #areThere(outline: StatementOutline, event: QueryEvent, signal: AbortSignal): Promise<boolean> {

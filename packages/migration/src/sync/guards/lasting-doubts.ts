@@ -63,7 +63,7 @@ export async function warnOfLastingDoubts(
     for (const reason of reasons) definitions.warn(`${name} ${reason}`, () => dmErrors.rowsInDoubt([name, reason]));
     await warnOfComputedDefaults(options, before, table, signal);
   }
-  await warnOfLostCascades(options, logged, signal);
+  await warnOfLostCascades(options, changes, logged, signal);
 }
 
 function serversOf({ target, flavor, sourceVersion }: DdlHandlerOptions) {

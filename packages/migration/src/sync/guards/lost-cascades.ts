@@ -1,34 +1,43 @@
 /**
- * If one ALTER rebuilds a parent and renames it or its key's column, MySQL's InnoDB may lose track of the children. One server then stops
- * cascading, which no binlog or definition shows, while the other goes on.
+ * If one ALTER rebuilds a parent and renames it or its key's column, a MySQL source may lose track of the children. It then stops
+ * cascading, which no binlog or definition shows, while the target goes on.
  */
-import { type AlterChange, quoteTable, statementRenames } from "@skein/mysql";
-import { logsCascades } from "../../copy/source/source.ts";
+import { type AlterChange, findColumn, quoteTable, statementRenames, type TableDefinition, type TrackedChange } from "@skein/mysql";
 import { dmErrors } from "../../errors.ts";
+import { holdsAllValues } from "../../target/core/strictness.ts";
 import { readForeignKeys } from "../../target/foreign-keys.ts";
+import { renamesAndChanges } from "../ddl/core/renames-first.ts";
 import type { DdlHandlerOptions } from "../ddl/ddl-options.ts";
 import type { LoggedDdl } from "../ddl/logged-ddl.ts";
-import { renamesKeyColumn } from "../ddl/rebuilt/renamed-key-columns.ts";
+import { renamesParent } from "../ddl/rebuilt/renamed-keys.ts";
 import { isCascading } from "../rows/core/foreign-key-roles.ts";
 
-const mayRebuild = ({ kind }: AlterChange) => !/^(?:rename|changeColumn$|addIndex$|dropIndex$|alter)/.test(kind);
-
 /** Call after the statement has run in the target. */
-export async function warnOfLostCascades(options: DdlHandlerOptions, logged: LoggedDdl, signal: AbortSignal): Promise<void> {
-  const { flavor, tables, router, target, foldName, definitions } = options;
+export async function warnOfLostCascades(
+  options: DdlHandlerOptions,
+  changes: readonly TrackedChange[],
+  logged: LoggedDdl,
+  signal: AbortSignal,
+): Promise<void> {
+  const { flavor, tables, tracker, router, target, foldName, definitions } = options;
   const [alter] = flavor === "mysql" && logged.outline?.what === "alter table" ? (logged.tryStatements() ?? []) : [];
-  if (alter?.kind !== "alterTable" || !alter.changes.some(mayRebuild)) return;
-  const [renamed] = statementRenames(alter);
-  const { schema = logged.event.schema, name } = renamed?.to ?? alter.table;
+  if (alter?.kind !== "alterTable" || !renamesAndChanges(alter)) return;
+  const { schema = logged.event.schema, name } = statementRenames(alter)[0]?.to ?? alter.table;
+  const before = changes.find((change) => change.kind === "tableAltered")?.before;
+  if (!alter.changes.some((change) => mayRebuild(change, before, tracker.table(schema, name)))) return;
+  if (!(await renamesParent(options, alter, logged.event.schema, signal))) return;
+  if (await tables.hasLoggedCascades(await options.source(), signal)) return;
   const route = router.route(schema, name);
-  const there = { schema: route.schema, name: route.table };
-  if (renamed === undefined && !(await renamesKeyColumn(target, there, alter, ["parent"], signal))) return;
-  const inSource = !(await tables.hasLoggedCascades(await options.source(), signal));
-  const inTarget = target.flavor === "mysql" && !target.isTiDB && !(await logsCascades(target, signal));
-  if (!inSource && !inTarget) return;
   const nameOf = (inSchema: string, table: string) => foldName(quoteTable(inSchema, table));
-  const keys = (await readForeignKeys(target, nameOf, signal)).filter(({ parent }) => parent === nameOf(there.schema, there.name));
-  const reason = `one ALTER renamed and changed its parent ${quoteTable(schema, name)}, after which InnoDB in the ${inSource ? "source" : "target"} may no longer cascade`;
-  for (const { child, onDelete, onUpdate } of keys)
-    if (isCascading([onDelete, onUpdate])) definitions.warn(`${child} ${reason}`, () => dmErrors.rowsInDoubt([child, reason]));
+  const reason = `one ALTER renamed and changed its parent ${quoteTable(schema, name)}, after which InnoDB in the source may no longer cascade`;
+  for (const { child, parent, onDelete, onUpdate } of await readForeignKeys(target, nameOf, signal))
+    if (parent === nameOf(route.schema, route.table) && isCascading([onDelete, onUpdate]))
+      definitions.warn(`${child} ${reason}`, () => dmErrors.rowsInDoubt([child, reason]));
+}
+
+function mayRebuild(change: AlterChange, before: TableDefinition | undefined, after: TableDefinition | undefined): boolean {
+  if (change.kind !== "changeColumn") return !/^(?:rename|addIndex$|dropIndex$|alter)/.test(change.kind);
+  const [old, now] = [findColumn(before?.columns ?? [], change.from), findColumn(after?.columns ?? [], change.column.name)];
+  if (old === undefined || now === undefined || change.position !== undefined) return true;
+  return old.nullable !== now.nullable || !holdsAllValues(old.type, now.type) || !holdsAllValues(now.type, old.type);
 }

@@ -127,6 +127,8 @@ test("a versioned tree, whose deletes MariaDB cascades for one level only, is re
 test.each([
   ["RENAME TO q, MODIFY n BIGINT", true],
   ["RENAME COLUMN id TO uid, MODIFY n INT NOT NULL", true],
+  ["CHANGE id uid INT NOT NULL, CHANGE n n INT NOT NULL", true],
+  ["CHANGE id uid INT NOT NULL", false],
   ["RENAME COLUMN id TO uid, ADD KEY (n)", false],
   ["RENAME COLUMN n TO m, FORCE", false],
 ])("MySQL 8 may lose a parent's cascades with %s: %s", async (clauses, isReported) => {
@@ -137,9 +139,13 @@ test.each([
   expect(doubts.filter(({ code }) => code === 36173).map(({ detail }) => detail)).toEqual(isReported ? expected : []);
 });
 
-test("a MySQL 8 target may lose a parent's cascades although the source keeps them", async () => {
-  const copied = `CREATE TABLE p (id INT PRIMARY KEY, n INT);
+test.each([
+  ["RENAME TO q, MODIFY n BIGINT", "q"],
+  ["DROP CHECK positive, RENAME COLUMN id TO uid, MODIFY n INT NOT NULL", "p"],
+])("a MySQL 8 target keeps a parent's key working after %s", async (clauses, parent) => {
+  const copied = `CREATE TABLE p (id INT PRIMARY KEY, n INT, CONSTRAINT positive CHECK (id > 0)); INSERT p VALUES (1, 1), (2, 2);
     CREATE TABLE c (id INT PRIMARY KEY, p INT, FOREIGN KEY (p) REFERENCES p (id) ON DELETE CASCADE)`;
-  const doubts = await doubtsOf(await prepare(mysql, mysql8, { copied, logged: "ALTER TABLE p RENAME TO q, MODIFY n BIGINT" }));
-  expect(doubts.map(({ detail }) => detail)).toContainEqual(expect.stringContaining("in the target may no longer cascade"));
+  expect(await doubtsOf(await prepare(mysql, mysql8, { copied, logged: `ALTER TABLE p ${clauses}` }))).toEqual([]);
+  await mysql8.sql(`INSERT d.c VALUES (1, 1), (2, 2); DELETE FROM d.${parent} WHERE n = 1`);
+  expect(await mysql8.sql("SELECT id FROM d.c")).toEqual([{ id: "2" }]);
 });

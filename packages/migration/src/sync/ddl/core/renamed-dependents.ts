@@ -1,21 +1,19 @@
 /** MariaDB renames a column in the expressions that use it. MySQL refuses the rename, unless the same statement defines them anew. */
 import { type AlterChange, type AlterTable, definitionToStatement, renameColumnsIn, type TableDefinition } from "@skein/mysql";
+import { columnRenames } from "./renames-first.ts";
 
 export function withRenamedDependents(statement: AlterTable, target: TableDefinition): AlterTable {
-  const renames = new Map<string, string>();
+  const renames = new Map(columnRenames(statement).map(({ from, to }) => [from.toLowerCase(), to]));
+  if (renames.size === 0) return statement;
   /** What the statement changes or drops by itself, in lower case. */
   const handled = { columns: new Set<string>(), others: new Set<string>() };
   for (const change of statement.changes) {
-    if (change.kind === "renameColumn" || change.kind === "changeColumn") {
-      const to = change.kind === "renameColumn" ? change.to : change.column.name;
-      if (to !== change.from) renames.set(change.from.toLowerCase(), to);
-      handled.columns.add(change.from.toLowerCase());
-    } else if (change.kind === "modifyColumn") handled.columns.add(change.column.name.toLowerCase());
+    if (change.kind === "renameColumn" || change.kind === "changeColumn") handled.columns.add(change.from.toLowerCase());
+    else if (change.kind === "modifyColumn") handled.columns.add(change.column.name.toLowerCase());
     else if (change.kind === "dropColumn" || change.kind === "alterColumnDefault") handled.columns.add(change.name.toLowerCase());
     else if (change.kind === "dropCheck" || change.kind === "dropConstraint" || change.kind === "dropIndex")
       handled.others.add(change.name.toLowerCase());
   }
-  if (renames.size === 0) return statement;
   const renamed = (text: string) => renameColumnsIn(text, renames, "mysql");
   const uses = (text?: string) => text !== undefined && renamed(text) !== renameColumnsIn(text, new Map(), "mysql");
   const { columns, indexes, checks } = definitionToStatement(target);

@@ -1,6 +1,6 @@
 /**
- * If one ALTER renames a column that a foreign key refers to and also rebuilds the table, MySQL's InnoDB keeps the old name for the key. It
- * then stops cascading and refuses every new child, while the definitions look right. A rename by itself is safe.
+ * If one ALTER renames a table or column that a foreign key refers to and also rebuilds the table, MySQL's InnoDB keeps the old name for the
+ * key. It then stops cascading and refuses every new child, while the definitions look right. A rename by itself is safe.
  */
 import { type AlterChange, type AlterTable, sameName } from "@skein/mysql";
 
@@ -14,12 +14,19 @@ export function columnRenames({ changes }: AlterTable): Rename[] {
   });
 }
 
+/** Whether it renames the table or a column, and may do more than that. */
+export function renamesAndChanges(alter: AlterTable): boolean {
+  const renamesTable = alter.changes.some(({ kind }) => kind === "renameTable");
+  if (renamesTable) return alter.changes.length > 1;
+  return columnRenames(alter).length > 0 && alter.changes.some(({ kind }) => kind !== "renameColumn");
+}
+
 /** For an ALTER whose clauses all take effect: one statement with its renames, and one with the rest. */
 export function withRenamesFirst(alter: AlterTable): AlterTable[] {
   const renames = columnRenames(alter);
   const setAside: Rename[] = [];
   const rest = alter.changes.flatMap((change): AlterChange[] => {
-    if (change.kind === "renameColumn") return [];
+    if (change.kind === "renameColumn" || change.kind === "dropCheck") return [];
     if (change.kind === "changeColumn") {
       const { column, position } = change;
       return [{ kind: "modifyColumn", column, ...(position === undefined ? {} : { position }) }];
@@ -31,8 +38,10 @@ export function withRenamesFirst(alter: AlterTable): AlterTable[] {
     return [{ kind: "dropColumn", name }];
   });
   if (rest.length === 0 || renames.length === 0) return [alter];
+  // MySQL refuses to rename a column that a check uses.
+  const droppedChecks = alter.changes.filter(({ kind }) => kind === "dropCheck");
   return [
-    { kind: "alterTable", table: alter.table, changes: [...setAside, ...renames] },
+    { kind: "alterTable", table: alter.table, changes: [...droppedChecks, ...setAside, ...renames] },
     { ...alter, changes: rest },
   ];
 }

@@ -5,7 +5,15 @@ import { type DatabaseServer } from "@skein/servers";
 import { describe, expect, test } from "vitest";
 import { cascade, oneRow, withParent } from "../../testing/dialect-histories.ts";
 import { mariadb10, mariadb11, mysql8, mysql9, useFourServers } from "../../testing/four-servers.ts";
-import { catchUp, check, dumpAndLoad, prepare, reportedDifferences, warningsOf, watchDifferences } from "../../testing/history.ts";
+import {
+  catchUp,
+  check,
+  dumpAndLoad,
+  prepare,
+  reportedDifferences,
+  warningsOf,
+  watchDifferences,
+} from "../../testing/history.ts";
 
 useFourServers();
 
@@ -298,6 +306,13 @@ describe("an ALTER that the target cannot run in the source's way", () => {
       }
     },
   );
+
+  test("a check that was turned off in the target stays off", async () => {
+    const task = await prepare(mariadb10, mysql8, { copied: withChecks, logged: "ALTER TABLE c CHANGE p parent INT" });
+    await mysql8.sql("ALTER TABLE d.c ALTER CHECK small NOT ENFORCED");
+    await catchUp(task);
+    expect((await enforced(mysql8)).filter((value) => value === "NO")).toHaveLength(1);
+  });
 
   test("also if the statement drops a column with its check", async () => {
     expect(

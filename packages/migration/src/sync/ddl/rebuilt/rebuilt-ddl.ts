@@ -46,7 +46,7 @@ import { type SessionDefaults, sessionFacts } from "../core/ddl-session.ts";
 import { withFinalDefaults } from "../core/final-defaults.ts";
 import { filterClauses, isIgnored, judgeStatement } from "../core/judge-statement.ts";
 import { parseAsServer } from "../core/logged-statement.ts";
-import { withRenamesFirst } from "../core/renames-first.ts";
+import { renamesAndChanges, withRenamesFirst } from "../core/renames-first.ts";
 import type { PlaceName } from "../core/written-statement.ts";
 import { type DdlHandlerOptions, type DdlOutcome, merge, nothingDone } from "../ddl-options.ts";
 import type { DdlSteps } from "../ddl-steps.ts";
@@ -58,7 +58,7 @@ import { sessionEngine } from "../unlogged-options.ts";
 import { adaptRebuilt } from "./adapt-rebuilt.ts";
 import { executeRebuilt } from "./execute-rebuilt.ts";
 import { printRebuilt, setsCharset } from "./print-rebuilt.ts";
-import { renamesKeyColumn } from "./renamed-key-columns.ts";
+import { renamesParent } from "./renamed-keys.ts";
 import { suspendChecks } from "./suspended-checks.ts";
 
 export interface RebuiltDdlOptions extends DdlHandlerOptions {
@@ -147,17 +147,16 @@ export class RebuiltDdl {
     if (statement.kind !== "alterTable" || needsParts) return parts;
     const isWhole = this.#options.eventFilter.isEmpty || [statement, ...parts].every((one) => isLetPass(this.#options, one, event));
     const singles = isWhole ? withRenameApart(statement) : parts;
-    if (this.#options.flavor === "mysql") return this.#dialect === "mariadb" ? singles.flatMap(withNullDocuments) : singles;
+    if (this.#options.flavor === "mysql" && this.#dialect === "mariadb") return singles.flatMap(withNullDocuments);
+    if (this.#dialect !== "mysql") return singles;
     const safe: DdlStatement[] = [];
     for (const single of singles) safe.push(...(await this.#withParentRenamedFirst(single, event, signal)));
     return safe;
   }
 
-  /** For a statement of MariaDB. */
   async #withParentRenamedFirst(statement: DdlStatement, event: QueryEvent, signal: AbortSignal): Promise<readonly DdlStatement[]> {
-    if (statement.kind !== "alterTable" || this.#dialect !== "mysql") return [statement];
-    const { schema, table: name } = this.#options.router.route(statement.table.schema ?? event.schema, statement.table.name);
-    if (!(await renamesKeyColumn(this.#options.target, { schema, name }, statement, ["parent"], signal))) return [statement];
+    if (statement.kind !== "alterTable" || !renamesAndChanges(statement)) return [statement];
+    if (!(await renamesParent(this.#options, statement, event.schema, signal))) return [statement];
     const settled = await this.#settled(statement, event, signal);
     return settled.kind === "alterTable" ? withRenamesFirst(settled) : [settled];
   }
