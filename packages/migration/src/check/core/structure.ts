@@ -187,10 +187,7 @@ export function unevenShardProblems(first: TableDefinition, other: TableDefiniti
 /** For a table that the copy finds in the target. One that an abandoned copy has made lacks the indexes that were to be built last. */
 export function indexProblems(source: TableDefinition, existing: TableDefinition, dialect: DdlDialect): CheckProblem[] {
   const there = new Set(existing.indexes.map(partsOf));
-  // MariaDB has no index on an expression.
-  const isMissing = (index: IndexDefinition) =>
-    !there.has(partsOf(index)) && (dialect !== "mariadb" || index.parts.every(({ column }) => column !== null));
-  const indexes = source.indexes.filter((index) => index.kind !== "index" || isMissing(index));
+  const indexes = source.indexes.filter((index) => index.kind !== "index" || !there.has(partsOf(index)));
   const alter = addIndexes(existing, { ...source, indexes }, existing, dialect).join("; ");
   if (alter === "") return [];
   return [

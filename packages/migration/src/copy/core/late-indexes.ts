@@ -41,5 +41,5 @@ export function addIndexes(
   const groups = Map.groupBy(indexes, (index, at) => (index.kind === "fulltext" ? at : -1));
   return Array.from(groups.values(), (group) =>
     printStatement({ kind: "alterTable", table: name, changes: group.map((index) => ({ kind: "addIndex", index })) }, { dialect }),
-  );
+  ).filter((sql) => sql !== "");
 }

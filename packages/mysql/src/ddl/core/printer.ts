@@ -398,6 +398,14 @@ class Printer {
       this.#note(`vector index ${index.name ?? ""} is left out`, true);
       return undefined;
     }
+    // It only makes queries faster. A unique one is refused below, since it also keeps rows out.
+    if (index.kind === "index" && this.#dialect === "mariadb" && index.parts.some(({ column }) => column === null)) {
+      this.#note(
+        `${index.name === undefined ? "an index" : `index ${index.name}`} on an expression is left out; index a generated column instead`,
+        true,
+      );
+      return undefined;
+    }
     if (index.kind === "spatial" && this.#dialect === "tidb") this.#refuse("a SPATIAL index");
     const kind = {
       primary: "PRIMARY KEY",

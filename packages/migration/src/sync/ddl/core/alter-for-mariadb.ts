@@ -1,5 +1,12 @@
 /** What MySQL leaves alone when it changes a table, written out for a MariaDB target. */
-import { type AlterTable, type ColumnDefinition, type DdlStatement, definitionToStatement, type TableDefinition } from "@skein/mysql";
+import {
+  type AlterTable,
+  type ColumnDefinition,
+  type DdlStatement,
+  definitionToStatement,
+  sameName,
+  type TableDefinition,
+} from "@skein/mysql";
 import { type AlteredTable, defaultCharsetOf, withChecksApart } from "./explicit-alter.ts";
 
 type Change = AlterTable["changes"][number];
@@ -7,6 +14,20 @@ type Change = AlterTable["changes"][number];
 export function alterForMariadb(statement: AlterTable, table: AlteredTable): AlterTable {
   const changes = [...statement.changes.flatMap(withChecksApart), ...shortenedKeys(statement, table)];
   return withoutConvertedJson({ ...statement, changes }, table);
+}
+
+/**
+ * Indexes on expressions are left out of MariaDB, and a structure that was read there does not know them either. Returns `alter` itself
+ * if no clause needs a condition.
+ */
+export function withOptionalIndexes(alter: AlterTable, before: TableDefinition): AlterTable {
+  const changes = alter.changes.map((change): Change => {
+    if (change.kind !== "dropIndex" && change.kind !== "renameIndex" && change.kind !== "alterIndexVisibility") return change;
+    const name = change.kind === "renameIndex" ? change.from : change.name;
+    const isPlain = before.indexes.some((index) => sameName(index.name, name) && index.parts.every(({ column }) => column !== null));
+    return isPlain || change.ifExists ? change : { ...change, ifExists: true };
+  });
+  return changes.every((change, at) => change === alter.changes[at]) ? alter : { ...alter, changes };
 }
 
 type NewColumn = ColumnDefinition | Extract<Change, { readonly kind: "addColumn" }>["column"];

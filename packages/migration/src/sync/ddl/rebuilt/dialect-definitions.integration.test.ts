@@ -8,6 +8,7 @@ import { mariadb10, mariadb11, mysql8, mysql9, useFourServers } from "../../test
 import {
   catchUp,
   check,
+  doubtsOf,
   dumpAndLoad,
   prepare,
   reportedDifferences,
@@ -288,6 +289,19 @@ describe("an ALTER that the target cannot run in the source's way", () => {
   test("two full-text indexes at once in MySQL", async () => {
     const logged = "ALTER TABLE t ADD b TEXT, ADD c TEXT; ALTER TABLE t ADD FULLTEXT (b), ADD FULLTEXT (c)";
     expect(await reportedDifferences(mariadb10, mysql8, { copied: oneRow, logged })).toEqual([]);
+  });
+
+  test("indexes on expressions are left out of MariaDB and reported, unless they are unique", async () => {
+    const copied = "CREATE TABLE t (id INT PRIMARY KEY, e VARCHAR(99), KEY up ((UPPER(e))), KEY next ((id + 1))); INSERT t VALUES (1, 'a')";
+    const logged = `CREATE INDEX low ON t ((LOWER(e))); ALTER TABLE t RENAME INDEX low TO lower_e, ALTER INDEX next INVISIBLE;
+      ALTER TABLE t DROP INDEX up, ADD KEY up (e), ADD x INT; DROP INDEX next ON t; INSERT t VALUES (2, 'b', 3)`;
+    const warnings = await doubtsOf(await prepare(mysql8, mariadb10, { copied, logged }));
+    expect(warnings.map(({ detail }) => detail)).toEqual([
+      "the definition of `d`.`t` differs in the target: index lower_e is only in the source",
+      expect.stringContaining("index low on an expression is left out"),
+    ]);
+    expect(await mariadb10.sql("SELECT x FROM d.t FORCE INDEX (up) WHERE e = 'b'")).toEqual([{ x: "3" }]);
+    await check(mysql8, mariadb10, { copied, logged: "ALTER TABLE t ADD UNIQUE ((LOWER(e)))", stopsWith: 44020 });
   });
 
   const withChecks = `CREATE TABLE p (id INT PRIMARY KEY, j JSON); INSERT p VALUES (1, '{}');

@@ -40,7 +40,7 @@ import { refuseLossByRename } from "../checks/refused-drops.ts";
 import { refuseRemotePattern } from "../checks/remote-engine.ts";
 import { checkNumbers, numbersRows } from "../checks/row-numbers.ts";
 import { checkSkipped } from "../checks/skipped-ddl.ts";
-import { withNullDocuments } from "../core/alter-for-mariadb.ts";
+import { withNullDocuments, withOptionalIndexes } from "../core/alter-for-mariadb.ts";
 import { withoutSkippedChanges } from "../core/conditional-changes.ts";
 import { type SessionDefaults, sessionFacts } from "../core/ddl-session.ts";
 import { withFinalDefaults } from "../core/final-defaults.ts";
@@ -282,8 +282,8 @@ export class RebuiltDdl {
       const known = withKnownKeyNames(statement, before);
       if (known !== statement) return await this.#real(known, event, signal);
     }
-    if (statement.kind === "alterTable" && before !== undefined && this.#dialect !== "mariadb") {
-      const effective = effectiveAlter(statement, before);
+    if (statement.kind === "alterTable" && before !== undefined && (this.#dialect !== "mariadb" || flavor === "mysql")) {
+      const effective = (this.#dialect === "mariadb" ? withOptionalIndexes : effectiveAlter)(statement, before);
       if (effective !== statement) return await this.#real(effective, event, signal, whole);
     }
     const [first] = names;
