@@ -383,6 +383,7 @@ export function lastGeneratedNumber(named: readonly { readonly name: string }[],
 /** Adds keys and foreign keys, names the unnamed ones, and drops generated keys that another key covers. */
 function addKeys(draft: Draft, keys: readonly (IndexSpec | ForeignKeySpec)[], context: BuildContext, lastForeignKeyNumber: number): void {
   let number = lastForeignKeyNumber;
+  const newPrimary = keys.filter((key) => "parts" in key).find(({ kind }) => kind === "primary");
   for (const spec of keys.filter((key) => "references" in key)) {
     // MariaDB names a foreign key for its index, when that has a name. In place, it does so even if the key has its own.
     const takesIndexName = context.flavor === "mariadb" || context.version < mysqlConstraintsSince;
@@ -392,7 +393,7 @@ function addKeys(draft: Draft, keys: readonly (IndexSpec | ForeignKeySpec)[], co
       number += 1;
       name = `${draft.name}_ibfk_${number}`;
     }
-    addForeignKey(draft, spec, name, context);
+    addForeignKey(draft, spec, name, newPrimary, context);
   }
   // In SHOW CREATE TABLE every key is listed, also those that came with foreign keys.
   const candidates = keys
@@ -556,7 +557,8 @@ export function implicitPrefix(part: Mutable<IndexPart>, type: ColumnType, kind:
   if (type.name === "tinytext" || type.name === "tinyblob") delete part.prefixLength;
 }
 
-function addForeignKey(draft: Draft, spec: ForeignKeySpec, name: string, context: BuildContext): void {
+/** `newPrimary` comes with the same statement, and is not in the draft yet. */
+function addForeignKey(draft: Draft, spec: ForeignKeySpec, name: string, newPrimary: IndexSpec | undefined, context: BuildContext): void {
   if (draft.foreignKeys.some((key) => sameName(key.name, name)))
     refuse("duplicateForeignKey", name, `duplicate foreign key ${name} in table ${draft.schema}.${draft.name}`);
   const columns = spec.columns.map(
@@ -567,13 +569,12 @@ function addForeignKey(draft: Draft, spec: ForeignKeySpec, name: string, context
   const { table } = spec.references;
   const referencedSchema = table.schema === undefined || table.schema === draft.schema ? null : table.schema;
   const parent = referencedSchema === null && table.name === draft.name ? draft : context.tableOf?.(referencedSchema, table.name);
-  let referencedColumns: readonly string[] = spec.references.columns.map(
+  // Without a list, MySQL means the parent's primary key, and MariaDB the columns that are named like the child's.
+  const primary = (parent === draft ? newPrimary : undefined) ?? parent?.indexes.find((index) => index.kind === "primary");
+  const implied = context.flavor === "mariadb" ? columns : (primary?.parts.flatMap((part) => part.column ?? []) ?? []);
+  const referencedColumns = (spec.references.columns.length > 0 ? spec.references.columns : implied).map(
     (column) => findColumn(parent?.columns ?? [], column)?.name ?? column,
   );
-  if (referencedColumns.length === 0) {
-    const primary = parent?.indexes.find((index) => index.kind === "primary");
-    referencedColumns = primary?.parts.flatMap((part) => part.column ?? []) ?? [];
-  }
   const key: Mutable<ForeignKeyDefinition> = { name, columns, referencedSchema, referencedTable: table.name, referencedColumns };
   // The family's own default is not printed.
   const standard = context.flavor === "mariadb" ? "RESTRICT" : "NO ACTION";

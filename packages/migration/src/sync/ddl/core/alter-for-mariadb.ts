@@ -12,7 +12,8 @@ import { type AlteredTable, defaultCharsetOf, withChecksApart } from "./explicit
 type Change = AlterTable["changes"][number];
 
 export function alterForMariadb(statement: AlterTable, table: AlteredTable): AlterTable {
-  const changes = [...statement.changes.flatMap(withChecksApart), ...shortenedKeys(statement, table)];
+  const spelled = statement.changes.map((change) => withWholeColumn(change, table.target));
+  const changes = [...spelled.flatMap(withChecksApart), ...shortenedKeys(statement, table)];
   return withoutConvertedJson({ ...statement, changes }, table);
 }
 
@@ -28,6 +29,15 @@ export function withOptionalIndexes(alter: AlterTable, before: TableDefinition):
     return isPlain || change.ifExists ? change : { ...change, ifExists: true };
   });
   return changes.every((change, at) => change === alter.changes[at]) ? alter : { ...alter, changes };
+}
+
+/** MariaDB changes a column's visibility only together with its whole definition. */
+function withWholeColumn(change: Change, target: TableDefinition): Change {
+  if (change.kind !== "alterColumnVisibility") return change;
+  const found = definitionToStatement(target).columns.find(({ name }) => sameName(name, change.name));
+  if (found === undefined) return change;
+  const { invisible: _invisible, ...column } = found;
+  return { kind: "modifyColumn", column: change.invisible ? { ...column, invisible: true } : column };
 }
 
 type NewColumn = ColumnDefinition | Extract<Change, { readonly kind: "addColumn" }>["column"];

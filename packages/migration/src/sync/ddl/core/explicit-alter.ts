@@ -34,7 +34,18 @@ export function explicitAlter(alter: AlterTable, table: AlteredTable): AlterTabl
     if (references === undefined || !createdForeignKey(spec.name, alter, table)) return [explicit];
     return [explicit, { kind: "addForeignKey", foreignKey: { columns: [spec.name], references } }];
   });
-  return { ...alter, changes: [...supersededIndexes(alter, table), ...changes] };
+  return {
+    ...alter,
+    changes: [...supersededIndexes(alter, table), ...changes.map((change) => withReferencedColumns(change, table.after))],
+  };
+}
+
+/** Each family has its own rule for REFERENCES without columns. */
+function withReferencedColumns(change: Change, after: TableDefinition): Change {
+  if (change.kind !== "addForeignKey" || change.foreignKey.references.columns.length > 0) return change;
+  const { foreignKey } = change;
+  const made = after.foreignKeys.findLast(({ columns }) => sameName(columns.join(), foreignKey.columns.join()));
+  return { ...change, foreignKey: { ...foreignKey, references: { ...foreignKey.references, columns: made?.referencedColumns ?? [] } } };
 }
 
 /** The source drops the index that it made for a foreign key once another covers it. In the target that index was created by name. */

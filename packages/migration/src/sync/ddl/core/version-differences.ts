@@ -1,7 +1,7 @@
 /** Statements that two versions of one family read differently. */
 import { isReservedLater, type QueryEvent, type ServerFlavor, tokenize } from "@skein/mysql";
 
-/** Earlier versions of MySQL parse REFERENCES in a column definition and ignore it. */
+/** Earlier versions of MySQL parse REFERENCES in a column definition and ignore it, and need the parent's columns elsewhere. */
 const inlineReferencesSince = 90_000;
 /** Earlier versions of MariaDB cannot be given the source's `character_set_collations`. */
 const defaultCollationsSince = 110_200;
@@ -30,7 +30,11 @@ export function dependsOnVersion(
     return targetVersion < defaultCollationsSince && defaultCollations.length > 0 && keywords.some(impliesCollation);
   if (Math.max(sourceVersion, targetVersion) >= 90_000 && numberAsMember.test(sql)) return true;
   if (sourceVersion < inlineReferencesSince === targetVersion < inlineReferencesSince) return false;
-  return count("REFERENCES") > count("FOREIGN");
+  return count("REFERENCES") > count("FOREIGN") || keywords.some(omitsReferencedColumns);
+}
+
+function omitsReferencedColumns(keyword: string, at: number, keywords: readonly string[]): boolean {
+  return keyword === "REFERENCES" && keywords[at + (keywords[at + 2] === "." ? 4 : 2)] !== "(";
 }
 
 /** Later versions of MariaDB take the `0900` names for collations of their own. */
@@ -40,9 +44,9 @@ export const lacksMysqlCollations = (flavor: ServerFlavor, version: number): boo
 function impliesCollation(keyword: string, at: number, keywords: readonly string[]): boolean {
   if (/^(?:NATIONAL|NCHAR|NVARCHAR|UNICODE)$/.test(keyword)) return true;
   if (keyword !== "CHARSET" && !(keyword === "SET" && /^CHAR(?:ACTER)?$/.test(keywords[at - 1] ?? ""))) return false;
-  // Signs have no keyword: the name follows an optional `=`.
-  const next = at + (keywords[at + 1] === "" ? 3 : 2);
-  return keywords[keywords[next] === "DEFAULT" ? next + 1 : next] !== "COLLATE";
+  const next = at + (keywords[at + 1] === "=" ? 3 : 2);
+  const collate = keywords[next] === "DEFAULT" ? next + 1 : next;
+  return keywords[collate] !== "COLLATE" || keywords[collate + (keywords[collate + 1] === "=" ? 2 : 1)] === "DEFAULT";
 }
 
 function keywordsOf(sql: string, dialect: Dialect, version: number): string[] {

@@ -304,6 +304,26 @@ describe("an ALTER that the target cannot run in the source's way", () => {
     await check(mysql8, mariadb10, { copied, logged: "ALTER TABLE t ADD UNIQUE ((LOWER(e)))", stopsWith: 44020 });
   });
 
+  const twoKeys = "CREATE TABLE p (id INT PRIMARY KEY, n INT UNIQUE); INSERT p VALUES (1, 2), (2, 1); CREATE TABLE c (n INT)";
+  const withoutColumns = `ALTER TABLE c ADD FOREIGN KEY (n) REFERENCES p ON DELETE CASCADE; CREATE TABLE e (n INT REFERENCES p);
+    INSERT c VALUES (1), (2); DELETE FROM p WHERE id = 1`;
+
+  test("REFERENCES without columns means the primary key in MySQL 9", async () => {
+    const logged = `${withoutColumns}; CREATE TABLE f (id INT PRIMARY KEY, up INT, FOREIGN KEY (up) REFERENCES d.f)`;
+    for (const target of [mysql8, mariadb10]) expect(await reportedDifferences(mysql9, target, { copied: twoKeys, logged })).toEqual([]);
+  });
+
+  test("REFERENCES without columns means those of the same names in MariaDB", async () => {
+    expect(await reportedDifferences(mariadb11, mysql9, { copied: twoKeys, logged: withoutColumns })).toEqual([]);
+  });
+
+  test("columns become invisible and visible in MariaDB", async () => {
+    const copied = "CREATE TABLE t (id INT PRIMARY KEY, j JSON, s CHAR(9) NOT NULL DEFAULT 'x' COMMENT 'c', g INT AS (id + 1))";
+    const logged = `ALTER TABLE t ALTER j SET INVISIBLE, ALTER s SET INVISIBLE, ALTER g SET INVISIBLE; INSERT t VALUES (1);
+      ALTER TABLE t ALTER j SET VISIBLE`;
+    expect(await reportedDifferences(mysql8, mariadb10, { copied, logged })).toEqual([]);
+  });
+
   const withChecks = `CREATE TABLE p (id INT PRIMARY KEY, j JSON); INSERT p VALUES (1, '{}');
     CREATE TABLE c (id INT PRIMARY KEY, p INT, j JSON, CONSTRAINT small CHECK (p < 9), FOREIGN KEY (p) REFERENCES p (id)); INSERT c VALUES (1, 1, '[]')`;
   const enforced = async (server: DatabaseServer) =>

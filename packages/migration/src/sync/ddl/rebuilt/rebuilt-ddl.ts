@@ -44,6 +44,7 @@ import { withNullDocuments, withOptionalIndexes } from "../core/alter-for-mariad
 import { withoutSkippedChanges } from "../core/conditional-changes.ts";
 import { type SessionDefaults, sessionFacts } from "../core/ddl-session.ts";
 import { withFinalDefaults } from "../core/final-defaults.ts";
+import { parentsWithoutColumns } from "../core/implied-parents.ts";
 import { filterClauses, isIgnored, judgeStatement } from "../core/judge-statement.ts";
 import { parseAsServer } from "../core/logged-statement.ts";
 import { renamesAndChanges, withRenamesFirst } from "../core/renames-first.ts";
@@ -319,6 +320,8 @@ export class RebuiltDdl {
       if (this.#dialect !== flavor) refuseKeyPartitions(statement, before, event);
       await warnOfMisreadDefaults(this.#options, statement, place, event, signal);
     }
+    for (const { schema = place.schema, name } of parentsWithoutColumns(statement))
+      if (tables.isWanted(schema, name) && (schema !== place.schema || name !== place.name)) await tables.track(schema, name, signal);
     refuseRoutedUnion(this.#options, statement, event);
     await refuseShiftedTimes(this.#options, statement, before, event, signal);
     const changes = this.#track(whole ?? (await this.#withEngine(statement, place, event, signal)), event);
