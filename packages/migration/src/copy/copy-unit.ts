@@ -322,12 +322,7 @@ class CopyUnit implements Unit {
     };
     release(this.#tables.filter(({ state }) => state.kind === "waiting"));
     const turnOf = turns(this.#tables);
-    const next = (takes: "rows first" | "indexes"): NextWork<CopyTable> => {
-      const candidates = queue.candidates();
-      // They wait for a snapshot that is yet to open, or for tables of the next round.
-      const areBlocked = candidates.every((table) => table.state.kind === "waiting" && turnOf(table) === null);
-      return areBlocked ? { kind: "done" } : nextWork(candidates, takes, turnOf);
-    };
+    const next = (takes: "rows first" | "indexes") => nextWork(queue.candidates(), takes, turnOf);
     await using group = new TaskGroup(signal);
     this.#isOpening = snapshots.length > 0;
     group.spawn(async (inner) => {

@@ -45,12 +45,13 @@ test("a worker prefers the table with the fewest active chunks; a builder only f
 
 test("tables that are read in a snapshot come first, and not while none of its connections is free", () => {
   const free = { turn: 1, state: { kind: "waiting" } as TableState };
-  const urgent = { turn: 0, state: { kind: "chunks", left: [wholeTable], isCutting: false, running: 3 } as TableState };
+  const urgent = { turn: 0 as number | null, state: { kind: "chunks", left: [wholeTable], isCutting: false, running: 3 } as TableState };
   const blocked = { turn: null, state: { kind: "waiting" } as TableState };
   const parked = { turn: 0, state: { kind: "parked" } as TableState };
   const turnOf = ({ turn }: { readonly turn: number | null }) => turn;
   expect(nextWork([free, parked, urgent, blocked], "rows first", turnOf)).toEqual({ kind: "chunk", table: urgent });
-  expect(nextWork([blocked, parked], "rows first", turnOf)).toEqual({ kind: "wait" });
+  expect(nextWork([{ ...urgent, turn: null }, blocked], "rows first", turnOf)).toEqual({ kind: "wait" });
+  expect(nextWork([blocked, parked], "rows first", turnOf)).toEqual({ kind: "done" });
   expect(nextWork([parked], "rows first", turnOf)).toEqual({ kind: "done" });
 });
 

@@ -108,7 +108,7 @@ export function isRead(state: TableState): boolean {
 export type NextWork<T> =
   | { readonly kind: "begin" | "chunk" | "end"; readonly table: T }
   | { readonly kind: "wait" }
-  /** Every table is finished or parked. */
+  /** Every table is finished or parked, or waits for a snapshot that is yet to open or for the next round. */
   | { readonly kind: "done" };
 
 /**
@@ -130,6 +130,7 @@ export function nextWork<T extends { readonly state: TableState }>(
   for (const table of tables) {
     const { state } = table;
     if (state.kind === "finished" || state.kind === "parked") continue;
+    if (state.kind === "waiting" && turnOf(table) === null) continue;
     isOpen = true;
     if (isCopied(state)) copied ??= table;
     const hasRows = state.kind === "waiting" || (state.kind === "chunks" && !state.isCutting && state.left.length > 0);
