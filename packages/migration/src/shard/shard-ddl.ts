@@ -40,7 +40,7 @@ import type { TimeZones } from "../sync/ddl/time-zones.ts";
 import { zonedPart } from "../sync/guards/lasting-doubts.ts";
 import type { EventPlace } from "../sync/log/core/log-order.ts";
 import { onlineStatement } from "../sync/online/online-store.ts";
-import { withToolSession } from "../sync/online/tool-statements.ts";
+import { onSwappedTable, withToolSession } from "../sync/online/tool-statements.ts";
 import { isCreatedByTool } from "../sync/online/tool-steps.ts";
 import { checkToolValues } from "../sync/online/tool-values.ts";
 import { nullWhenClosed } from "../target/target-errors.ts";
@@ -237,7 +237,7 @@ export class ShardDdl {
     if (action.kind !== "execute") return nothingDone;
     const copying = await withToolSession(this.#options, action, this.#logged.event, this.#logged.signal);
     const statements = action.ddls.flatMap((sql) => {
-      const saved = this.#logged.parse(sql).map((statement) => withDefaultSchema(statement, part.to.schema));
+      const saved = this.#logged.parse(sql).map((statement) => onSwappedTable(this.#options, action, statement));
       const clauses = saved.flatMap(partsOf).flatMap((each) => each.statements);
       for (const clause of clauses) this.#toolEvents.set(clause, { ...copying, sql });
       return clauses;

@@ -32,6 +32,19 @@ test.each([
   expect(differences).toEqual([]);
 });
 
+test.each(["", "pessimistic"] as const)("a shadow that is put aside leaves its table as it is, with shard-mode '%s'", async (shardMode) => {
+  await using source = await startMariadb(world);
+  await using target = await startMariadb(world);
+  const config = await prepare(source, target, {
+    copied: "CREATE TABLE t (id INT PRIMARY KEY, note TEXT); INSERT t VALUES (1, 'kept')",
+    logged: `CREATE DATABASE trash; CREATE TABLE _t_new LIKE t; ALTER TABLE _t_new DROP note;
+      CREATE TRIGGER pt_osc_d_t_ins AFTER INSERT ON t FOR EACH ROW REPLACE _t_new VALUES (NEW.id);
+      DROP TRIGGER pt_osc_d_t_ins; RENAME TABLE _t_new TO trash.t`,
+  });
+  await catchUp({ ...config, shardMode, blockAllowList: { ...config.blockAllowList, ignoreDbs: ["trash"] } });
+  expect(await target.sql("SELECT * FROM d.t")).toEqual([{ id: "1", note: "kept" }]);
+});
+
 test("a cascading key that the tool adds is in doubt until the rows are found equal", async () => {
   await using source = await startMariadb(world);
   await using target = await startMariadb(world);

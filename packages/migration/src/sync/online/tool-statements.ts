@@ -9,6 +9,7 @@ import {
   quoteTable,
   statementRenames,
   statementTables,
+  withDefaultSchema,
 } from "@skein/mysql";
 import type { OnlineDdlAction, OnlineDdlRecord } from "../../filter/core/online-ddl.ts";
 import { bytesOf } from "../../target/core/meta-tables.ts";
@@ -59,6 +60,18 @@ export async function withToolSession(
     explicitDefaultsForTimestamp: swap.explicitDefaultsForTimestamp ?? explicitDefaultsForTimestamp,
     defaultCollations: swap.defaultCollations.length > 0 ? swap.defaultCollations : collations,
   };
+}
+
+/** A saved statement, on the table whose name the shadow takes. That need not be the one that the tool worked on. */
+export function onSwappedTable(
+  { online }: Pick<DdlHandlerOptions, "online">,
+  { record: { ghostSchema, ghostTable }, realSchema, realTable }: Extract<OnlineDdlAction, { readonly kind: "execute" }>,
+  saved: DdlStatement,
+): DdlStatement {
+  const names = [ghostTable, online?.classify(ghostTable).realTable];
+  return mapTables(withDefaultSchema(saved, ghostSchema), (schema, name) =>
+    schema === ghostSchema && names.includes(name) ? { schema: realSchema, name: realTable } : { schema, name },
+  );
 }
 
 /** Call before the ALTERs that a tool has run on its shadow table run on the real one. */

@@ -32,7 +32,7 @@ import { excerpt } from "../../core/excerpt.ts";
 import { warnOfMisreadDefaults } from "../../guards/lasting-doubts.ts";
 import { withKnownKeyNames } from "../../online/core/tool-key-names.ts";
 import { onlineStatement } from "../../online/online-store.ts";
-import { checkSwap, checkTool, dropCopiedToolTable, toolAction, withToolSession } from "../../online/tool-statements.ts";
+import { checkSwap, checkTool, dropCopiedToolTable, onSwappedTable, toolAction, withToolSession } from "../../online/tool-statements.ts";
 import { warnOfKeptPartitions, warnOfKeptRows, warnOfReusedNames } from "../checks/ignored-statements.ts";
 import { warnOfOvertakenFilters } from "../checks/overtaken-filters.ts";
 import { refuseDifferentValues, refuseKeyPartitions, refuseRoutedUnion, refuseShiftedTimes } from "../checks/refused-alters.ts";
@@ -202,11 +202,7 @@ export class RebuiltDdl {
         const outcomes: DdlOutcome[] = [];
         for (const ddl of online.ddls) {
           for (const saved of parseAsServer(ddl, this.#options)) {
-            const real = mapTables(withDefaultSchema(saved, online.record.ghostSchema), (schema, table) =>
-              schema === online.record.ghostSchema && table === online.record.ghostTable
-                ? { schema: online.realSchema, name: online.realTable }
-                : { schema, name: table },
-            );
+            const real = onSwappedTable(this.#options, online, saved);
             // SQL patterns of filters are meant for the ALTER, not for the RENAME that stands for it.
             const alter = { ...copying, sql: ddl };
             warnOfOvertakenFilters(this.#options, () => [real], alter);
