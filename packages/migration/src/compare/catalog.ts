@@ -87,7 +87,10 @@ async function pair(options: CatalogOptions, sources: readonly TablePlace[], tar
   if (there === null) return { ...unplanned, reason: "the target does not have this table" };
   const table = planComparison(facts, there, keysOnly);
   if (typeof table === "string") return { ...unplanned, reason: table };
-  return { ...unplanned, table, ancestors: await readAncestors(servers, [...facts, there], signal) };
+  const ancestors = await readAncestors(servers, [...facts, there], signal);
+  const filtered = ancestors.find(({ server, schema, name, action }) => scopes[server]?.omits(schema, name, action));
+  if (filtered !== undefined) return skipped(`the task filters ${filtered.action}s of ${nameOf(filtered)}, which cascade into it`);
+  return { ...unplanned, table, ancestors };
 }
 
 /** Follows definitions, because information_schema hides foreign keys from accounts that may only read. */

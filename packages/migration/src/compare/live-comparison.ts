@@ -224,7 +224,7 @@ export class LiveComparison {
   }
 
   #counts(table: ComparedTable, ledger: Ledger, { key, source }: Difference): boolean {
-    return !this.#options.sharesTarget || source.length > 0 || (table.isKeyUnique && ledger.rows.has(key));
+    return !(this.#options.sharesTarget || ledger.allowsExtraRows) || source.length > 0 || (table.isKeyUnique && ledger.rows.has(key));
   }
 
   async #replan(signal: AbortSignal): Promise<void> {
@@ -240,6 +240,7 @@ export class LiveComparison {
       if (old?.pairing === pairing) return old;
       const ledger = new Ledger();
       ledger.needsScan = scansNew;
+      ledger.allowsExtraRows = old?.ledger.allowsExtraRows === true;
       return { pairing, ledger, restsUntilMs: old?.restsUntilMs ?? 0 };
     };
     this.#tables = new Map(pairings.map((pairing) => [pairing.id, watch(pairing)]));

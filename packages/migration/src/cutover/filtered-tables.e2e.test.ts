@@ -30,3 +30,17 @@ test("the way back needs their columns on the old side, and leaves the rows ther
   expect(await dmctl("cutover t --back --allow-skipped", "true")).toContain("Verdict: equal");
   expect(await source.sql("SELECT note FROM shop.log WHERE n > 1 ORDER BY n")).toEqual([{ note: "only here" }, { note: "new" }]);
 });
+
+test("rows that an ignored TRUNCATE has kept survive a repair, and pass a cutover only on request", async () => {
+  await using migration = await startMigration();
+  const { source, target, dmctl, updateTask, repair } = migration;
+  expect(await updateTask((task) => withFilter(task).replace("[insert]", "[truncate table]"))).toMatchObject({ result: true });
+  const rows = await target.sql("SELECT * FROM store.log");
+  await source.sql("TRUNCATE shop.log");
+  expect(await dmctl("cutover t --dry-run")).toMatch(/`log` has extra rows.*add --allow-skipped.*code=43104/s);
+  expect(await dmctl("validation repair t --all-rows")).toMatch(/`log` has extra rows.*--delete-extra.\nNo rows to repair/);
+  expect(await dmctl("cutover t --dry-run --allow-skipped")).toMatch(/Warning: `store`.`log` has extra rows.*Verdict: ready/s);
+  expect(await target.sql("SELECT * FROM store.log")).toEqual(rows);
+  expect(await repair(" --all-rows --delete-extra")).toContain("Wrote");
+  expect(await dmctl("cutover t --dry-run")).toContain("Verdict: ready");
+});

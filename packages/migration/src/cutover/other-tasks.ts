@@ -1,25 +1,16 @@
 /** What else writes, or wrote, to the sides of a cutover. Its comparison sees only the task as it is now. */
 import type { Pairing } from "../compare/catalog.ts";
+import { departedSources } from "../compare/extra-rows.ts";
 import type { SubtaskConfig } from "../config/subtask-config.ts";
 import { backSuffix } from "../filter/core/back-tables.ts";
 import { selectionOf } from "../filter/core/table-selection.ts";
-import { connect, metaName, rowsIfThere } from "../live/servers.ts";
 import { subtasksOf } from "../master/stored-configs.ts";
 import { backSourceId } from "./core/reverse-task.ts";
 import { openRecord } from "./record.ts";
 import type { RunContext } from "./run-context.ts";
 
-/** `stop-task -s` removes a source from the task, and leaves its rows and its records. Shards also record one that was never started. */
-export async function warnOfStoppedSources({ master, task: { subtasks }, say }: RunContext, signal: AbortSignal): Promise<void> {
-  await using target = await connect(master.world, subtasks[0].to, signal);
-  const recorded = new Set<string>();
-  for (const records of ["syncer_checkpoint", "copy_table", "shard_source"]) {
-    // Tables that were added to a source have ids of their own.
-    const sql = `SELECT DISTINCT id FROM ${metaName(subtasks[0], records)} WHERE id NOT LIKE '+%' ORDER BY id`;
-    for (const [id = ""] of (await rowsIfThere(target, sql, signal)) ?? []) recorded.add(id);
-  }
-  for (const { sourceId } of subtasks) recorded.delete(sourceId);
-  for (const id of recorded)
+export async function warnOfStoppedSources({ task, servers, say }: RunContext, signal: AbortSignal): Promise<void> {
+  for (const id of await departedSources(task, servers, signal))
     say(`Warning: source ${id} has left the task, or was never started. It stays writable, and its tables are not compared.`);
 }
 

@@ -3,8 +3,10 @@
  * rows that any server's log has named since then are left.
  */
 import { logEnd, whyLogIncomplete } from "../compare/change-log.ts";
+import type { KeptRows } from "../compare/core/kept-rows.ts";
+import { extraRows, readKeptRows, settleWithoutExtraRows } from "../compare/extra-rows.ts";
 import type { LiveComparison } from "../compare/live-comparison.ts";
-import { describeDifferences, drain, openTaskComparison, settle } from "../compare/task-comparison.ts";
+import { describeDifferences, drain, openTaskComparison } from "../compare/task-comparison.ts";
 import { dmErrors } from "../errors.ts";
 import { secondsText } from "./core/messages.ts";
 import type { RunContext } from "./run-context.ts";
@@ -13,6 +15,7 @@ export interface Proof {
   readonly live: LiveComparison;
   /** All rows are compared again while the source is read-only. */
   readonly repeatsAll: boolean;
+  readonly kept: KeptRows;
 }
 
 /** Other engines, such as MERGE, MEMORY and FEDERATED, can change without a log entry under the table's name. */
@@ -35,15 +38,20 @@ export async function beginProof(run: RunContext, signal: AbortSignal): Promise<
   const isBlind = blindness !== "";
   if (isBlind && request.compare === "changes") say(`Warning: direct writes may go unnoticed: ${blindness}.`);
   if (isBlind && request.compare === "") say(`All rows are compared again once writes have stopped: ${blindness}.`);
-  return { live, repeatsAll: request.compare === "all" || (isBlind && request.compare === "") };
+  return {
+    live,
+    kept: await readKeptRows(task, servers, signal),
+    repeatsAll: request.compare === "all" || (isBlind && request.compare === ""),
+  };
 }
 
 /** Throws 43104 for a confirmed difference. Returns an estimate of how long `completeProof` would take. */
-export async function compareOnline(run: RunContext, { live, repeatsAll }: Proof, signal: AbortSignal): Promise<number> {
+export async function compareOnline(run: RunContext, proof: Proof, signal: AbortSignal): Promise<number> {
+  const { live, repeatsAll } = proof;
   const { clock } = run.master.world;
   const startedMs = clock.monotonicMs();
   for (const { ledger } of live.tables.values()) ledger.needsScan = true;
-  await catchUp(run, live, signal);
+  await catchUp(run, proof, signal);
   const scannedMs = clock.monotonicMs();
   run.say(`Compared all rows of ${comparedCount(live)} tables in ${secondsText(scannedMs - startedMs)}.`);
   if (repeatsAll) return scannedMs - startedMs;
@@ -53,14 +61,15 @@ export async function compareOnline(run: RunContext, { live, repeatsAll }: Proof
 }
 
 /** Call once the sources are read-only. Returns a summary only if no row is left open. */
-export async function completeProof(run: RunContext, { live, repeatsAll }: Proof, signal: AbortSignal): Promise<string> {
+export async function completeProof(run: RunContext, proof: Proof, signal: AbortSignal): Promise<string> {
+  const { live, repeatsAll } = proof;
   const frozenAt = await drain(run.task, run.servers, signal);
   for (const { id, table } of live.pairings) {
     const sides = table === null ? [] : [...table.sources, table.target];
     if (repeatsAll || sides.some(({ definition }) => !loggedEngine.test(definition.engine ?? "innodb"))) live.distrust(id);
   }
   const rowsBefore = live.rowsCompared;
-  await catchUp(run, live, signal);
+  await catchUp(run, proof, signal);
   checkCoverage(run, live);
   const written = [...(await live.changesSince(frozenAt, signal)).tables, ...live.open.map(({ pairing }) => pairing.id)];
   if (written.length > 0) throw dmErrors.stillWritten([[...new Set(written)].join(", ")]);
@@ -69,10 +78,13 @@ export async function completeProof(run: RunContext, { live, repeatsAll }: Proof
   return `${comparedCount(live)} tables are equal (${again})${skipped === 0 ? "" : `; ${skipped} were not compared`}.`;
 }
 
-async function catchUp({ task, servers, say }: RunContext, live: LiveComparison, signal: AbortSignal): Promise<void> {
-  await settle(live, () => drain(task, servers, signal), signal);
+async function catchUp({ task, servers, request, say }: RunContext, { live, kept }: Proof, signal: AbortSignal): Promise<void> {
+  const accepted = request.allowSkipped ? kept : () => null;
+  for (const { text } of await settleWithoutExtraRows(live, () => drain(task, servers, signal), accepted, signal))
+    say(`Warning: ${text}. They are accepted.`);
   const differences = describeDifferences(live);
   for (const line of differences) say(line);
+  for (const { text } of request.allowSkipped ? [] : extraRows(live, kept)) say(`${text}. If they are to stay, add --allow-skipped.`);
   if (differences.length > 0) throw dmErrors.rowsDiffer([task.subtasks[0].name]);
 }
 

@@ -22,7 +22,7 @@ export const comparisonErrors = {
   rowsDiffer: validator(
     43104,
     (task: string) => `the source and target of task ${task} differ`,
-    "Please correct the tables listed above; `validation repair --all-rows` with this task's name repairs their rows. Then run the cutover again.",
+    "Please correct the tables listed above; `validation repair --all-rows` with this task's name repairs their rows. Read its plan first. Then run the cutover again.",
   ),
   tablesSkipped: validator(
     43105,

@@ -356,7 +356,6 @@ class Syncer implements SyncUnit {
     const { isFiltered } = scopeOfTask(config);
     const mayHaveKeptRows = (schema: string, table: string) =>
       isFiltered(schema, table) || (!filterEffects.areIdle && eventFilter.hasRulesFor(schema, table));
-    const keptRows = { isFiltered, mayHaveKeptRows };
     const filterZone =
       config.timezone !== "" || config.expressionFilters.length === 0 ? config.timezone : await defaultZone(target, signal);
     const expressionFilter = createExpressionFilter(config.expressionFilters, {
@@ -453,7 +452,8 @@ class Syncer implements SyncUnit {
           { caseSensitive },
         ),
         expressionFilter,
-        ...keptRows,
+        isFiltered,
+        mayHaveKeptRows,
         router,
         online,
         shadowRows,
@@ -520,7 +520,7 @@ class Syncer implements SyncUnit {
     const sharesSchemas = async () => shards !== null && (await subtasks?.())?.length !== 1;
     const names = { foldName, router, formerCollations: config.formerCollations };
     const replication = { ...names, tracked, target, filter, tables, filterRisks, hasApplied, sharesSchemas };
-    const watched = { world, log, config, subtasks, warnings, target, router, filterEffects, tables, hasApplied, pace, ...keptRows };
+    const watched = { world, log, config, subtasks, warnings, target, router, filterEffects, tables, hasApplied, pace, mayHaveKeptRows };
     const rowGuard =
       altered === null
         ? null

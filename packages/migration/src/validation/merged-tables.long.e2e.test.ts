@@ -46,8 +46,11 @@ test("merged tables are validated, repaired and cut over, but have no way back",
   expect(metrics.join()).toContain('dm_validator_validator_error_count{task="t",source_id="b"} 1');
 
   await target.sql("DROP TRIGGER d.harm; UPDATE d.t SET v = 1, note = 7 WHERE id = 700 AND origin = 'a'; INSERT INTO d.archive VALUES (1)");
-  const { plan = "" } = await ask("RepairValidation", { taskName, allRows: true });
-  expect(await ask("RepairValidation", { taskName, allRows: true, apply: plan })).toMatchObject({ msg: "", repaired: 3 });
+  const { plan = "" } = await ask("RepairValidation", { taskName, allRows: true, deleteExtra: true });
+  expect(await ask("RepairValidation", { taskName, allRows: true, deleteExtra: true, apply: plan })).toMatchObject({
+    msg: "",
+    repaired: 3,
+  });
   expect(await target.sql("SELECT v, archive.id FROM d.t, d.archive WHERE note = 7")).toEqual([{ v: "0", id: "1" }]);
 
   const cutover = (request: object) =>

@@ -1,5 +1,5 @@
-import { startMariadb, startMysql } from "@skein/servers";
-import { expect, test } from "vitest";
+import { type DatabaseServer, startMariadb, startMysql } from "@skein/servers";
+import { afterAll, beforeAll, describe, expect, test } from "vitest";
 import type { SubtaskConfig } from "../config/subtask-config.ts";
 import { comparingRows, prepare } from "../sync/testing/history.ts";
 import { comparedWarnings, never, start, synced, world } from "../sync/testing/running-unit.ts";
@@ -28,6 +28,61 @@ test("a repair sets members of an ENUM or SET that their names do not tell apart
   expect(await target.sql("SELECT size + 0 size, marks + 0 marks, state + 0 state FROM d.t")).toEqual([
     { size: "2", marks: "2", state: "2" },
   ]);
+});
+
+describe("rows that only the target has", () => {
+  let source: DatabaseServer;
+  let target: DatabaseServer;
+  beforeAll(async () => {
+    [source, target] = await Promise.all([startMariadb(world), startMariadb(world)]);
+  });
+  afterAll(async () => {
+    await source[Symbol.asyncDispose]();
+    await target[Symbol.asyncDispose]();
+  });
+  const ignoring = (tablePattern: string, event: string): Partial<SubtaskConfig> => ({
+    filters: [{ schemaPattern: "d", tablePattern, events: [event], sqlPatterns: [], action: "Ignore" }],
+  });
+  const route = { schemaPattern: "d", tablePattern: "shard*", targetSchema: "d", targetTable: "t" };
+  const merging = { routes: [{ ...route, extractTable: null, extractSchema: null, extractSource: null }] };
+  const ids = async () => (await target.sql("SELECT id FROM d.t ORDER BY id")).map(({ id }) => id).join();
+
+  test.each([
+    ["an event filter", ignoring("t", "truncate table"), "DO 0", "DO 0"],
+    ["a shard that is gone", merging, "RENAME TABLE d.t TO d.shard1", "DO 0"],
+    ["source s2, which has left", {}, "DO 0", "UPDATE dm_meta.t_copy_table SET id = 's2'"],
+  ])("are deleted only on request if they may come from %s", async (reason, settings, inSource, inTarget) => {
+    const copied = "CREATE TABLE t (id INT PRIMARY KEY); INSERT t VALUES (1), (2)";
+    const config = { ...(await prepare(source, target, { copied, logged: "DO 0" })), ...settings };
+    await source.sql(`SET sql_log_bin = 0; ${inSource}; SET sql_log_bin = 1`);
+    await target.sql(`UPDATE d.t SET id = 7 WHERE id = 2; ${inTarget.replace("t_copy", `${config.name}_copy`)}`);
+    await using task = runningTask(config);
+    await synced(task.running, config);
+    const repairWith = async (deleteExtra: boolean) => {
+      const { plan } = await repair(task, { allRows: true, deleteExtra, apply: "" }, never);
+      return await repair(task, { allRows: true, deleteExtra, apply: plan }, never);
+    };
+
+    expect((await repairWith(false)).remaining).toEqual([expect.stringMatching(`id="7".*${reason}.*--delete-extra`)]);
+    expect(await ids()).toBe("1,2,7");
+    expect((await repairWith(true)).remaining).toEqual([]);
+    expect(await ids()).toBe("1,2");
+  });
+
+  test("are no difference in the children of a table whose deletes are filtered", async () => {
+    const copied = `CREATE TABLE p (id INT PRIMARY KEY); INSERT p VALUES (1), (2);
+      CREATE TABLE t (id INT PRIMARY KEY, FOREIGN KEY (id) REFERENCES p (id) ON DELETE CASCADE); INSERT t VALUES (1), (2)`;
+    const prepared = await prepare(source, target, { copied, logged: "DELETE FROM p WHERE id = 1" });
+    const config = comparingRows({ ...prepared, ...ignoring("p", "delete") });
+    await using task = runningTask(config);
+    await synced(task.running, config);
+
+    expect((await comparedWarnings(task.running)).map(({ code }) => code)).not.toContain(36174);
+    const { plan, remaining } = await repair(task, { allRows: true, deleteExtra: true, apply: "" }, never);
+    expect(plan).toBe("");
+    expect(remaining).toContain("`d`.`t` was not compared: the task filters deletes of `d`.`p`, which cascade into it");
+    expect(await ids()).toBe("1,2");
+  });
 });
 
 test.each([

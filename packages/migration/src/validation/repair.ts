@@ -7,6 +7,7 @@
 import { hexDigest } from "@skein/base";
 import { openConnection } from "@skein/mysql";
 import { describeDifference, kindOf } from "../compare/core/rows.ts";
+import { readKeptRows, settleWithoutExtraRows } from "../compare/extra-rows.ts";
 import type { Confirmed, LiveComparison } from "../compare/live-comparison.ts";
 import type { Servers } from "../compare/servers.ts";
 import { drain, openTaskComparison, type RunningTask, serversOf, settle } from "../compare/task-comparison.ts";
@@ -20,6 +21,8 @@ import { listErrors, operateErrors, reopenRow } from "./error-rows.ts";
 export interface RepairRequest {
   /** Compare every row instead of the validator's unprocessed errors. */
   readonly allRows: boolean;
+  /** Also delete rows that only the target has where they may be meant to stay. */
+  readonly deleteExtra?: boolean;
   /** The id of the plan to carry out; empty to only show it. */
   readonly apply: string;
 }
@@ -48,7 +51,12 @@ export async function repair(task: RunningTask, request: RepairRequest, signal: 
   const errors = await reopenErrors(task, servers, live, signal);
   if (request.allRows) for (const { ledger } of live.tables.values()) ledger.needsScan = true;
   const isWanted = (id: string) => request.allRows || errors.some(({ dstTable }) => dstTable === id);
-  await settle(live, drained, signal);
+  const kept = request.deleteExtra === true ? () => null : await readKeptRows(task, servers, signal);
+  const left = await settleWithoutExtraRows(live, drained, kept, signal);
+  const remaining = (planned: readonly Confirmed[]) => [
+    ...left.filter(({ id }) => isWanted(id)).map(({ text }) => `${text}. They are deleted only with --delete-extra.`),
+    ...describeRemaining(live, planned, isWanted),
+  ];
   const planned = live.confirmed
     .filter(({ pairing }) => isWanted(pairing.id))
     .toSorted((a, b) => (identityOf(a) < identityOf(b) ? -1 : 1))
@@ -56,9 +64,8 @@ export async function repair(task: RunningTask, request: RepairRequest, signal: 
   const plan = planned.length === 0 ? "" : hexDigest("sha256", Buffer.from(planned.map(identityOf).join("\n"))).slice(0, 12);
   const lines = describePlan(planned);
   // A warning's table may have been renamed or have passed its rows on, so only the whole task can prove it wrong.
-  const clearIfEqual = async () => (request.allRows && describeRemaining(live, [], isWanted).length === 0 ? await warnings.clear() : []);
-  if (request.apply === "")
-    return { plan, lines, repaired: 0, remaining: describeRemaining(live, planned, isWanted), cleared: await clearIfEqual() };
+  const clearIfEqual = async () => (request.allRows && remaining([]).length === 0 ? await warnings.clear() : []);
+  if (request.apply === "") return { plan, lines, repaired: 0, remaining: remaining(planned), cleared: await clearIfEqual() };
   if (request.apply !== plan) throw dmErrors.repairPlanChanged([]);
 
   await write(task, servers, live, planned, signal);
@@ -68,7 +75,7 @@ export async function repair(task: RunningTask, request: RepairRequest, signal: 
     const ids = errors.filter((error) => error.source === config.sourceId && isEqual(live, error.dstTable, error.key)).map(({ id }) => id);
     await operateErrors(servers.target.pool, config, "ResolveErrOp", ids, signal);
   }
-  return { plan, lines, repaired: planned.length, remaining: describeRemaining(live, [], isWanted), cleared: await clearIfEqual() };
+  return { plan, lines, repaired: planned.length, remaining: remaining([]), cleared: await clearIfEqual() };
 }
 
 /** `validation clear-warnings`: the operator accepts the rows as they are. */

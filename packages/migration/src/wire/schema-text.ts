@@ -257,7 +257,7 @@ message OperateV1MetaRequest { V1MetaOp op = 1; }
 message OperateV1MetaResponse { bool result = 1; string msg = 2; map<string, V1SubTaskMeta> meta = 3; }
 
 // Ours: repair and cutover.
-message RepairValidationRequest { string taskName = 1; bool allRows = 2; string apply = 3; }
+message RepairValidationRequest { string taskName = 1; bool allRows = 2; string apply = 3; bool deleteExtra = 4; }
 message RepairValidationResponse {
   bool result = 1; string msg = 2; string plan = 3; repeated string lines = 4; uint32 repaired = 5; repeated string remaining = 6;
   repeated string cleared = 7;

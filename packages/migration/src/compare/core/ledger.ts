@@ -38,6 +38,8 @@ export class Ledger {
   readonly rows = new Map<RowKey, OpenRow>();
   /** Rows that are not listed may differ too. */
   needsScan = false;
+  /** A row that only the target has counts only if a log names it. */
+  allowsExtraRows = false;
 
   /** The rows that have not been found equal since the last complete scan; null without one. */
   #unproven: Set<RowKey> | null = null;

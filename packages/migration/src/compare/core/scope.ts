@@ -13,6 +13,8 @@ export interface Scope {
   route(schema: string, table: string): Route;
   /** The task omits some of its rows or changes, so it is meant to differ. */
   readonly isFiltered: (schema: string, table: string) => boolean;
+  /** The task omits some of these changes, and with them their cascades. */
+  readonly omits: (schema: string, table: string, action: "update" | "delete") => boolean;
   /** Named like a table of gh-ost or pt-online-schema-change. */
   isToolName(table: string): boolean;
 }
@@ -23,6 +25,8 @@ export function scopeOfTask(config: SubtaskConfig, { ignoresSurplus = false } = 
   const events = createEventFilter(config.filters, config);
   const online = createOnlineTables(config.shadowTableRules, config.trashTableRules);
   const isSame = (a: string, b: string) => (config.caseSensitive ? a === b : a.toLowerCase() === b.toLowerCase());
+  const isFor = (rule: { schema: string; table: string }, schema: string, table: string) =>
+    isSame(rule.schema, schema) && isSame(rule.table, table);
   const copiesSome = whereOf(config) !== "";
   const rules = config.expressionFilters.filter(
     (rule) => !ignoresSurplus || rule.insertValueExpr + rule.updateOldValueExpr + rule.updateNewValueExpr !== "",
@@ -34,8 +38,15 @@ export function scopeOfTask(config: SubtaskConfig, { ignoresSurplus = false } = 
     isFiltered: (schema, table) =>
       copiesSome ||
       config.filteredTables?.some((name) => isSame(name, quoteTable(schema, table))) === true ||
-      rules.some((rule) => isSame(rule.schema, schema) && isSame(rule.table, table)) ||
+      rules.some((rule) => isFor(rule, schema, table)) ||
       changes.some((eventType) => events.decide({ schema, table, eventType }) === "ignore"),
+    omits: (schema, table, action) =>
+      events.decide({ schema, table, eventType: action }) === "ignore" ||
+      config.expressionFilters.some(
+        (rule) =>
+          isFor(rule, schema, table) &&
+          (action === "delete" ? rule.deleteValueExpr : rule.updateOldValueExpr + rule.updateNewValueExpr) !== "",
+      ),
     isToolName: (table) => config.onlineDdl && online.classify(table).kind !== "real",
   };
 }
@@ -45,6 +56,7 @@ export function scopeOfSchemas(schemas: readonly string[]): Scope {
     includes: (schema) => schemas.includes(schema),
     route: (schema, table) => ({ schema, table, extracted: [] }),
     isFiltered: () => false,
+    omits: () => false,
     isToolName: () => false,
   };
 }

@@ -14,7 +14,11 @@ export const cutover: Command = {
   about: "Proves that source and target are equal and switches the application over",
   flags: [
     { name: "abort", kind: "bool", about: "undo an unfinished cutover" },
-    { name: "allow-skipped", kind: "bool", about: "accept tables that cannot be compared, such as filtered ones" },
+    {
+      name: "allow-skipped",
+      kind: "bool",
+      about: "accept tables that cannot be compared, such as filtered ones, and rows that filters or former shards left",
+    },
     { name: "back", kind: "bool", about: "return to the old side after a cutover with a way back" },
     { name: "compare", kind: "string", about: "what to compare again once writes have stopped: changes or all" },
     { name: "dry-run", kind: "bool", about: "check, compare and estimate the downtime, but change nothing" },

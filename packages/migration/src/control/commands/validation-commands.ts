@@ -24,7 +24,12 @@ async function oneTask(context: CommandContext): Promise<string> {
 
 async function repair(context: CommandContext): Promise<void> {
   if (context.list("source").length > 0) throw new ControlError("a repair covers all sources of a task; remove --source");
-  const request = { taskName: await oneTask(context), allRows: context.flag("all-rows") === "true", apply: context.flag("apply") };
+  const request = {
+    taskName: await oneTask(context),
+    allRows: context.flag("all-rows") === "true",
+    deleteExtra: context.flag("delete-extra") === "true",
+    apply: context.flag("apply"),
+  };
   const { result, msg, plan, lines, repaired, remaining, cleared } = (await context.call(
     "RepairValidation",
     request,
@@ -132,10 +137,11 @@ export const validation: Command = {
       }),
     ),
     {
-      usage: "repair [--all-rows] [--apply plan] <task-name>",
+      usage: "repair [--all-rows] [--delete-extra] [--apply plan] <task-name>",
       about: "show a plan that gives the target the source's rows, or apply it",
       flags: [
         { name: "all-rows", kind: "bool", about: "compare every row, not only the unprocessed errors" },
+        { name: "delete-extra", kind: "bool", about: "also delete rows that a filter, a former shard or a former source may have left" },
         { name: "apply", kind: "string", about: "the id of the plan that was shown" },
       ],
       run: repair,

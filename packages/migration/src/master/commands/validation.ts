@@ -92,7 +92,7 @@ export function validationCommands(context: ServiceContext, questions: WorkerQue
       const name = text(request, "taskName");
       const leader = await context.leader();
       const task = runningTask(context, questions, leader, name);
-      const wanted = { allRows: request["allRows"] === true, apply: text(request, "apply") };
+      const wanted = { allRows: request["allRows"] === true, deleteExtra: request["deleteExtra"] === true, apply: text(request, "apply") };
       const outcome = await latched(repairs, name, "repairing the task", () => repair(task, wanted, signal));
       // `query-status` shows the errors as the workers last counted them, and this question makes them count again.
       const recount = ({ sourceId }: SubtaskConfig) => ask(leader, sourceId, "GetWorkerValidatorStatus", { taskName: name }, signal);

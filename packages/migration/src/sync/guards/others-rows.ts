@@ -2,8 +2,8 @@
 
 import type { Pairing } from "../../compare/catalog.ts";
 import { nameOf } from "../../compare/core/compared-table.ts";
+import { onlyRenamesSchemas } from "../../compare/core/kept-rows.ts";
 import type { SubtaskConfig } from "../../config/subtask-config.ts";
-import { isPlainName } from "../../filter/core/name-pattern.ts";
 import type { TaskSubtasks } from "../../shard/key-collisions.ts";
 import { textLiteral, textOf } from "../../target/core/meta-tables.ts";
 import type { Target } from "../../target/target.ts";
@@ -25,15 +25,6 @@ export async function mayHaveOthersRows(task: Task, { id, sources }: Pairing, si
   if (sources.every((source) => nameOf(source) === id)) return false;
   const wasEmpty = config.mode === "all" && sources.every(({ schema, name }) => !tables.originOf(schema, name).hadRows);
   return !wasEmpty || !onlyRenamesSchemas(config) || (await hasOtherTasks(task, signal));
-}
-
-function onlyRenamesSchemas({ routes }: SubtaskConfig): boolean {
-  return routes.every(
-    ({ schemaPattern, targetSchema, targetTable }) =>
-      targetTable === "" &&
-      isPlainName(schemaPattern) &&
-      routes.every((other) => other.targetSchema !== targetSchema || other.schemaPattern === schemaPattern),
-  );
 }
 
 async function hasOtherTasks({ config: { metaSchema, name }, target }: Task, signal: AbortSignal): Promise<boolean> {

@@ -44,7 +44,6 @@ export interface RowGuardOptions {
   readonly target: Target;
   readonly isOtherFamily: boolean;
   readonly router: Router;
-  readonly isFiltered: (schema: string, table: string) => boolean;
   readonly mayHaveKeptRows: (schema: string, table: string) => boolean;
   readonly filterEffects: Pick<FilterEffects, "areIdle">;
   readonly tables: Pick<Tables, "isWanted" | "originOf">;
@@ -166,9 +165,6 @@ export class RowGuard {
     const { id, table } = pairing;
     // The task filters its rows, or it has a warning about its definition.
     if (table === null) return "unknown";
-    // A parent's filtered delete leaves references that the source has set to NULL.
-    const { isFiltered } = this.#options;
-    if (pairing.ancestors.length > 0 && pairing.sources.some(({ schema, name }) => isFiltered(schema, name))) return "unknown";
     try {
       const isRebuilt = marks.some((mark) => mark.isRebuilt);
       const isAltered = !marks.every((mark) => this.#options.altered.isRoutine(mark));
