@@ -48,14 +48,14 @@ describe("rows that only the target has", () => {
   const ids = async () => (await target.sql("SELECT id FROM d.t ORDER BY id")).map(({ id }) => id).join();
 
   test.each([
-    ["an event filter", ignoring("t", "truncate table"), "DO 0", "DO 0"],
-    ["a shard that is gone", merging, "RENAME TABLE d.t TO d.shard1", "DO 0"],
-    ["source s2, which has left", {}, "DO 0", "UPDATE dm_meta.t_copy_table SET id = 's2'"],
-  ])("are deleted only on request if they may come from %s", async (reason, settings, inSource, inTarget) => {
+    ["an event filter", ignoring("t", "truncate table"), false],
+    ["a shard that is gone", merging, false],
+    ["source s2, which has left", {}, true],
+  ])("are deleted only on request if they may come from %s", async (reason, settings, hasLeft) => {
     const copied = "CREATE TABLE t (id INT PRIMARY KEY); INSERT t VALUES (1), (2)";
     const config = { ...(await prepare(source, target, { copied, logged: "DO 0" })), ...settings };
-    await source.sql(`SET sql_log_bin = 0; ${inSource}; SET sql_log_bin = 1`);
-    await target.sql(`UPDATE d.t SET id = 7 WHERE id = 2; ${inTarget.replace("t_copy", `${config.name}_copy`)}`);
+    await target.sql("UPDATE d.t SET id = 7 WHERE id = 2");
+    if (hasLeft) await target.sql(`UPDATE dm_meta.${config.name}_copy_table SET id = 's2'`);
     await using task = runningTask(config);
     await synced(task.running, config);
     const repairWith = async (deleteExtra: boolean) => {

@@ -1,22 +1,24 @@
-/** Why a table of the target may be meant to have rows that no source has. Nothing else may still have them. */
+/** Why a table of the target may be meant to have rows that no source has. The target may hold their only copy. */
 import type { SubtaskConfig } from "../../config/subtask-config.ts";
 import { createEventFilter } from "../../filter/core/event-filter.ts";
 import { isPlainName } from "../../filter/core/name-pattern.ts";
 import type { Pairing } from "../catalog.ts";
-import { nameOf } from "./compared-table.ts";
 
 /** Null if such rows are plain differences. */
-export type KeptRows = (pairing: Pick<Pairing, "id" | "sources">) => string | null;
+export type KeptRows = (pairing: Pick<Pairing, "sources" | "target">) => string | null;
 
 /** `departed`: the sources that have written to the target, but are no longer in the task. */
 export function keptRowsOf(subtasks: readonly SubtaskConfig[], departed: readonly string[]): KeptRows {
   const filters = subtasks.map((config) => createEventFilter(config.filters, config));
-  const mayMerge = subtasks.map((config) => !onlyRenamesSchemas(config));
-  return ({ id, sources }) => {
+  const routes = subtasks.flatMap((config) => (onlyRenamesSchemas(config) ? [] : config.routes));
+  const fits = (routed: string, name: string) => routed === "" || routed.toLowerCase() === name.toLowerCase();
+  return ({ sources, target }) => {
     if (departed.length > 0) return `they may be those of source ${departed.join(" or ")}, which has left the task`;
     if (sources.some(({ server, schema, name }) => filters[server]?.hasRulesFor(schema, name))) return "an event filter may have kept them";
-    const isMerged = sources.length > 1 || sources.some((source) => mayMerge[source.server] === true && nameOf(source) !== id);
-    return isMerged ? "they may be those of a shard that is gone" : null;
+    const isRouteTarget = routes.some(
+      ({ targetSchema, targetTable }) => fits(targetSchema, target.schema) && fits(targetTable, target.name),
+    );
+    return subtasks.length > 1 || sources.length > 1 || isRouteTarget ? "they may be those of a shard that is gone" : null;
   };
 }
 
