@@ -362,6 +362,7 @@ describe("an ALTER that the target cannot run in the source's way", () => {
     ["RENAME COLUMN id TO n, RENAME COLUMN n TO id, FORCE", "n"],
     ["CHANGE IF EXISTS old id BIGINT, ADD note INT", "id"],
     ["RENAME COLUMN id TO uid, DROP j", "uid"],
+    ["RENAME COLUMN id TO Schlüssel, FORCE", "schlüssel"],
   ])("MySQL still cascades after the parent's %s", async (clauses, key) => {
     const copied = `CREATE TABLE p (id INT PRIMARY KEY, n INT, j JSON); INSERT p VALUES (1, 11, '1'), (2, 12, '2');
       CREATE TABLE c (id INT PRIMARY KEY, p INT, FOREIGN KEY (p) REFERENCES p (id) ON DELETE CASCADE); INSERT c VALUES (1, 1), (2, 2)`;

@@ -3,7 +3,6 @@
  * that the answer is the same when a statement that has run is repeated.
  */
 import { type AlterTable, statementRenames } from "@skein/mysql";
-import { textLiteral } from "../../../target/core/meta-tables.ts";
 import type { Target } from "../../../target/target.ts";
 import { columnRenames } from "../core/renames-first.ts";
 import type { PlaceName } from "../core/written-statement.ts";
@@ -33,11 +32,14 @@ export async function renamesKeyColumn(target: Target, table: PlaceName, alter: 
 
 const renamedColumns = (alter: AlterTable) => columnRenames(alter).flatMap(({ from, to }) => [from, to]);
 
+/** MySQL prints and parses a condition on this view again, which garbles a literal with other characters than ASCII. */
+const nameSql = (name: string) => `CONVERT(X'${Buffer.from(name).toString("hex")}' USING utf8mb4)`;
+
 /** With null for `columns`, any column matches. */
 function onSide(side: "" | "REFERENCED_", { schema, name }: PlaceName, columns: readonly string[] | null): string {
-  const table = `${side}TABLE_SCHEMA = ${textLiteral(schema)} AND ${side}TABLE_NAME = ${textLiteral(name)}`;
+  const table = `${side}TABLE_SCHEMA = ${nameSql(schema)} AND ${side}TABLE_NAME = ${nameSql(name)}`;
   if (columns === null) return table;
-  return `${table} AND LOWER(${side}COLUMN_NAME) IN (${columns.map((column) => textLiteral(column.toLowerCase())).join(", ")})`;
+  return `${table} AND LOWER(${side}COLUMN_NAME) IN (${columns.map((column) => nameSql(column.toLowerCase())).join(", ")})`;
 }
 
 async function hasKey(target: Target, conditions: readonly string[], signal: AbortSignal): Promise<boolean> {
