@@ -2,6 +2,7 @@
 import {
   type AlterTable,
   type ColumnDefinition,
+  type ColumnSpec,
   type DdlStatement,
   definitionToStatement,
   sameName,
@@ -35,9 +36,17 @@ export function withOptionalIndexes(alter: AlterTable, before: TableDefinition):
 function withWholeColumn(change: Change, target: TableDefinition): Change {
   if (change.kind !== "alterColumnVisibility") return change;
   const found = definitionToStatement(target).columns.find(({ name }) => sameName(name, change.name));
-  if (found === undefined) return change;
+  if (found === undefined || !isPrintedExactly(found)) return change;
   const { invisible: _invisible, ...column } = found;
   return { kind: "modifyColumn", column: change.invisible ? { ...column, invisible: true } : column };
+}
+
+/** Servers print a TIMESTAMP in the reader's zone, round floats, and put `?` for what three-byte UTF-8 lacks. */
+function isPrintedExactly(column: ColumnSpec): boolean {
+  const { type, defaultSql = "NULL" } = column;
+  const isConstant = !/^(?:null|current_timestamp)\b/i.test(defaultSql);
+  const isLossy = /^(?:timestamp|float|double)$|binary$|blob$/.test(type.name) || type.charset === "binary";
+  return !(isConstant && isLossy) && !JSON.stringify(column).includes("?");
 }
 
 type NewColumn = ColumnDefinition | Extract<Change, { readonly kind: "addColumn" }>["column"];

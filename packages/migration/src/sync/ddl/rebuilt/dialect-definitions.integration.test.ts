@@ -324,6 +324,16 @@ describe("an ALTER that the target cannot run in the source's way", () => {
     expect(await reportedDifferences(mysql8, mariadb10, { copied, logged })).toEqual([]);
   });
 
+  test.each([
+    "TIMESTAMP NULL DEFAULT '2020-01-01 00:00:00'",
+    "VARCHAR(9) DEFAULT '😀'",
+    "FLOAT DEFAULT 1.2345678",
+    "BINARY(1) DEFAULT 0xFF",
+  ])("a column of %s does not become invisible in MariaDB, where its default could change", async (type) => {
+    const logged = `CREATE TABLE t (id INT PRIMARY KEY, c ${type}); ALTER TABLE t ALTER c SET INVISIBLE`;
+    await check(mysql8, mariadb10, { copied: "DO 0", logged, stopsWith: 44020 });
+  });
+
   const withChecks = `CREATE TABLE p (id INT PRIMARY KEY, j JSON); INSERT p VALUES (1, '{}');
     CREATE TABLE c (id INT PRIMARY KEY, p INT, j JSON, CONSTRAINT small CHECK (p < 9), FOREIGN KEY (p) REFERENCES p (id)); INSERT c VALUES (1, 1, '[]')`;
   const enforced = async (server: DatabaseServer) =>
