@@ -48,7 +48,7 @@ describe("rows that only the target has", () => {
   const ids = async () => (await target.sql("SELECT id FROM d.t ORDER BY id")).map(({ id }) => id).join();
 
   test.each([
-    ["an event filter", ignoring("t", "truncate table"), false],
+    ["a filter", ignoring("former_name", "truncate table"), false],
     ["a shard that is gone", merging, false],
     ["source s2, which has left", {}, true],
   ])("are deleted only on request if they may come from %s", async (reason, settings, hasLeft) => {

@@ -1,6 +1,5 @@
 /** Why a table of the target may be meant to have rows that no source has. The target may hold their only copy. */
 import type { SubtaskConfig } from "../../config/subtask-config.ts";
-import { createEventFilter } from "../../filter/core/event-filter.ts";
 import { isPlainName } from "../../filter/core/name-pattern.ts";
 import type { Pairing } from "../catalog.ts";
 
@@ -9,12 +8,13 @@ export type KeptRows = (pairing: Pick<Pairing, "sources" | "target">) => string 
 
 /** `departed`: the sources that have written to the target, but are no longer in the task. */
 export function keptRowsOf(subtasks: readonly SubtaskConfig[], departed: readonly string[]): KeptRows {
-  const filters = subtasks.map((config) => createEventFilter(config.filters, config));
+  // Kept rows leave the filtered table when it is renamed, and stay in its children when their keys are dropped.
+  const hasFilters = subtasks.some(({ filters, expressionFilters }) => filters.length + expressionFilters.length > 0);
   const routes = subtasks.flatMap((config) => (onlyRenamesSchemas(config) ? [] : config.routes));
   const fits = (routed: string, name: string) => routed === "" || routed.toLowerCase() === name.toLowerCase();
   return ({ sources, target }) => {
     if (departed.length > 0) return `they may be those of source ${departed.join(" or ")}, which has left the task`;
-    if (sources.some(({ server, schema, name }) => filters[server]?.hasRulesFor(schema, name))) return "an event filter may have kept them";
+    if (hasFilters) return "a filter may have kept them";
     const isRouteTarget = routes.some(
       ({ targetSchema, targetTable }) => fits(targetSchema, target.schema) && fits(targetTable, target.name),
     );
