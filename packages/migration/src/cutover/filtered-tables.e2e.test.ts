@@ -37,9 +37,9 @@ test("rows that an ignored TRUNCATE has kept survive a repair, and pass a cutove
   expect(await updateTask((task) => withFilter(task).replace("[insert]", "[truncate table]"))).toMatchObject({ result: true });
   const rows = await target.sql("SELECT * FROM store.log");
   await source.sql("TRUNCATE shop.log");
-  expect(await dmctl("cutover t --dry-run")).toMatch(/`log` has extra rows.*add --allow-skipped.*code=43104/s);
+  expect(await dmctl("cutover t --dry-run --allow-skipped")).toMatch(/`log` has extra rows.*add --allow-extra.*code=43104/s);
   expect(await dmctl("validation repair t --all-rows")).toMatch(/`log` has extra rows.*--delete-extra.\nNo rows to repair/);
-  expect(await dmctl("cutover t --dry-run --allow-skipped")).toMatch(/Warning: `store`.`log` has extra rows.*Verdict: ready/s);
+  expect(await dmctl("cutover t --dry-run --allow-extra")).toMatch(/Warning: `store`.`log` has extra rows.*Verdict: ready/s);
   expect(await target.sql("SELECT * FROM store.log")).toEqual(rows);
   expect(await repair(" --all-rows --delete-extra")).toContain("Wrote");
   expect(await dmctl("cutover t --dry-run")).toContain("Verdict: ready");

@@ -79,12 +79,12 @@ export async function completeProof(run: RunContext, proof: Proof, signal: Abort
 }
 
 async function catchUp({ task, servers, request, say }: RunContext, { live, kept }: Proof, signal: AbortSignal): Promise<void> {
-  const accepted = request.allowSkipped ? kept : () => null;
+  const accepted = request.allowExtra ? kept : () => null;
   for (const { text } of await settleWithoutExtraRows(live, () => drain(task, servers, signal), accepted, signal))
     say(`Warning: ${text}. They are accepted.`);
   const differences = describeDifferences(live);
   for (const line of differences) say(line);
-  for (const { text } of request.allowSkipped ? [] : extraRows(live, kept)) say(`${text}. If they are to stay, add --allow-skipped.`);
+  for (const { text } of request.allowExtra ? [] : extraRows(live, kept)) say(`${text}. If they are to stay, add --allow-extra.`);
   if (differences.length > 0) throw dmErrors.rowsDiffer([task.subtasks[0].name]);
 }
 

@@ -161,7 +161,7 @@ export const operations: readonly Operation[] = [
   }),
   operation("GET", "/tasks/{task-name}/cutover", "getCutover", "state of a task's cutover", 200),
   operation("POST", "/tasks/{task-name}/cutover/dry-run", "dryRunCutover", "rehearse a cutover; repeat while it is running", 200, {
-    body: object({ run: text, back: flag, allow_skipped: flag }, ["run"]),
+    body: object({ run: text, back: flag, allow_skipped: flag, allow_extra: flag }, ["run"]),
   }),
   operation("POST", "/tasks/{task-name}/stop", "stopTask", "stop a task and keep it", 200, {
     body: object({ timeout_duration: text, source_name_list: texts }),

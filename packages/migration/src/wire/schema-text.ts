@@ -266,7 +266,7 @@ message ClearValidationWarningsRequest { string taskName = 1; }
 message ClearValidationWarningsResponse { bool result = 1; string msg = 2; repeated string cleared = 3; }
 message CutoverRequest {
   string task = 1; string op = 2; string run = 3; bool takesOver = 4; bool back = 5; string reverse = 6; string compare = 7;
-  bool waitReadOnly = 8; bool allowSkipped = 9; bool hasHook = 10; double timeoutMs = 11;
+  bool waitReadOnly = 8; bool allowSkipped = 9; bool hasHook = 10; double timeoutMs = 11; bool allowExtra = 12;
 }
 message CutoverResponse {
   bool result = 1; string msg = 2; string phase = 3; bool running = 4; bool back = 5; string verdict = 6; repeated string lines = 7;

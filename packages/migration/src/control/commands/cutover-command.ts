@@ -14,11 +14,8 @@ export const cutover: Command = {
   about: "Proves that source and target are equal and switches the application over",
   flags: [
     { name: "abort", kind: "bool", about: "undo an unfinished cutover" },
-    {
-      name: "allow-skipped",
-      kind: "bool",
-      about: "accept tables that cannot be compared, such as filtered ones, and rows that filters or former shards left",
-    },
+    { name: "allow-extra", kind: "bool", about: "accept rows that only the new side has, if filters or former shards may have left them" },
+    { name: "allow-skipped", kind: "bool", about: "accept tables that cannot be compared, such as filtered ones" },
     { name: "back", kind: "bool", about: "return to the old side after a cutover with a way back" },
     { name: "compare", kind: "string", about: "what to compare again once writes have stopped: changes or all" },
     { name: "dry-run", kind: "bool", about: "check, compare and estimate the downtime, but change nothing" },
@@ -63,6 +60,7 @@ async function requestOf(context: CommandContext): Promise<CutoverRequest> {
     compare,
     waitReadOnly: isOn("wait-read-only"),
     allowSkipped: isOn("allow-skipped"),
+    allowExtra: isOn("allow-extra"),
     hasHook: context.isSet("hook"),
     timeoutMs,
   };

@@ -15,6 +15,7 @@ export interface CutoverRequest {
   readonly compare: "" | "changes" | "all";
   readonly waitReadOnly: boolean;
   readonly allowSkipped: boolean;
+  readonly allowExtra: boolean;
   readonly hasHook: boolean;
   readonly timeoutMs: number;
 }
@@ -29,6 +30,7 @@ export const requestDefaults: CutoverRequest = {
   compare: "",
   waitReadOnly: false,
   allowSkipped: false,
+  allowExtra: false,
   hasHook: false,
   timeoutMs: 0,
 };
