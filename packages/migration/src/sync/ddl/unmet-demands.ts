@@ -4,7 +4,7 @@ import { refusalIn } from "../../target/target-errors.ts";
 import { unmetDemandErrors, withoutDemands } from "./core/alter-demands.ts";
 
 /** Runs the statement, and once more without its ALGORITHM and LOCK if the target cannot honour them. */
-export async function withAnyMethod<T>(
+export async function retryWithoutDemands<T>(
   sql: string,
   dialect: { readonly flavor: ServerFlavor; readonly sqlMode?: string },
   run: (sql: string) => Promise<T>,

@@ -20,7 +20,7 @@ import { RebuiltDdl, type RebuiltDdlOptions } from "./rebuilt/rebuilt-ddl.ts";
 import { withRoomInRows } from "./row-room.ts";
 import { commentVersion, supportedEngine } from "./server-defaults.ts";
 import { isCompressedByDefault, sessionEngine } from "./unlogged-options.ts";
-import { withAnyMethod } from "./unmet-demands.ts";
+import { retryWithoutDemands } from "./unmet-demands.ts";
 
 export interface WrittenDdlOptions extends RebuiltDdlOptions {
   readonly readBack: ReadBack;
@@ -99,7 +99,7 @@ export async function runAsWritten(
       execute: async (hasRun) => {
         const bytes = written.isAsLogged ? Buffer.from(event.sqlBytes).toString("latin1") : bytesOf(written.text);
         const runWith = (assignments: readonly string[]) =>
-          withAnyMethod(bytes, { flavor, sqlMode }, (text) =>
+          retryWithoutDemands(bytes, { flavor, sqlMode }, (text) =>
             target.ddl(text, { signal, schema: written.schema, assignments, isVerbatim: true, hasRun, expects: wasThereErrors }),
           );
         const run = () =>

@@ -5,7 +5,8 @@ import { type ServerFlavor, tokenize } from "@skein/mysql";
 export const unmetDemandErrors: readonly number[] = [1845, 1846, 4092];
 
 /** COPY is missing because every server can do it, and because it can change the rows that result. */
-const demands: Readonly<Record<string, readonly string[]>> = { ALGORITHM: ["INSTANT", "NOCOPY", "INPLACE"], LOCK: ["NONE", "SHARED"] };
+const algorithms = ["INSTANT", "NOCOPY", "INPLACE"];
+const demands: Readonly<Record<string, readonly string[]>> = { ALGORITHM: algorithms, LOCK: ["NONE", "SHARED"] };
 
 /** The same ALTER TABLE, CREATE INDEX or DROP INDEX, which the server may run as it likes. */
 export function withoutDemands(sql: string, dialect: { readonly flavor: ServerFlavor; readonly sqlMode?: string }): string {
@@ -14,13 +15,17 @@ export function withoutDemands(sql: string, dialect: { readonly flavor: ServerFl
   let result = "";
   let from = 0;
   let depth = 0;
+  let isInPrefix = keywordAt(0) === "SET";
   for (const [at, { kind, keyword, text, start, end }] of tokens.entries()) {
     if (keyword === "(") depth++;
     else if (keyword === ")") depth--;
+    else if (keyword === "FOR" && depth === 0) isInPrefix = false;
     const before = keywordAt(at - (keywordAt(at - 1) === "=" ? 2 : 1));
     // `CHANGE algorithm instant INT` renames a column.
     const endsClause = /^(?:|,|;|LOCK|ALGORITHM|PARTITION|REMOVE)$/.test(keywordAt(at + 1));
-    const isValue = depth === 0 && endsClause && kind !== "string" && demands[before]?.includes(text.toUpperCase()) === true;
+    const isClause = depth === 0 && endsClause && kind !== "string" && demands[before]?.includes(text.toUpperCase()) === true;
+    const isSetting = isInPrefix && before === "ALTER_ALGORITHM" && algorithms.includes(text.toUpperCase());
+    const isValue = isClause || isSetting;
     const isOnline = keyword === "ONLINE" && before === "ALTER" && /^(?:IGNORE|TABLE)$/.test(keywordAt(at + 1));
     if (!isValue && !isOnline) continue;
     result += sql.slice(from, start) + (isValue ? "DEFAULT" : "");

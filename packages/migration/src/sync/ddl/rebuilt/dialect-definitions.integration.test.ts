@@ -267,12 +267,13 @@ test("an unnamed long unique key reaches MySQL although an index has its first c
 });
 
 describe("an ALTER that the target cannot run in the source's way", () => {
-  test.each(["ALTER TABLE t MODIFY a BIGINT, LOCK=NONE", "ALTER ONLINE TABLE t MODIFY a BIGINT"])(
-    "%s in an older MariaDB",
-    async (logged) => {
-      expect(await reportedDifferences(mariadb11, mariadb10, { copied: oneRow, logged })).toEqual([]);
-    },
-  );
+  test.each([
+    "ALTER TABLE t MODIFY a BIGINT, LOCK=NONE",
+    "ALTER ONLINE TABLE t MODIFY a BIGINT",
+    "SET STATEMENT alter_algorithm='INSTANT' FOR ALTER TABLE t MODIFY a BIGINT",
+  ])("%s in an older MariaDB", async (logged) => {
+    expect(await reportedDifferences(mariadb11, mariadb10, { copied: oneRow, logged })).toEqual([]);
+  });
 
   test("also if a filter has it rebuilt", async () => {
     const config = await prepare(mariadb11, mariadb10, { copied: oneRow, logged: "ALTER ONLINE TABLE t MODIFY a BIGINT, ADD KEY (a)" });

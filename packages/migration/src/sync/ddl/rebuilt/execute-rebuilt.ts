@@ -12,7 +12,7 @@ import type { DdlHandlerOptions } from "../ddl-options.ts";
 import { type DdlSteps, wasThereErrors } from "../ddl-steps.ts";
 import { commentVersion } from "../server-defaults.ts";
 import type { TimeZones } from "../time-zones.ts";
-import { withAnyMethod } from "../unmet-demands.ts";
+import { retryWithoutDemands } from "../unmet-demands.ts";
 import { runInMariadb } from "./run-in-mariadb.ts";
 
 export interface ExecuteOptions extends Pick<DdlHandlerOptions, "flavor" | "target" | "log"> {
@@ -58,7 +58,7 @@ export async function executeRebuilt(
       execute: (hasRun) => {
         const running = { signal, schema, hasRun, expects: wasThereErrors };
         const run = (session: readonly string[]) =>
-          withAnyMethod(named, { flavor: target.flavor }, (relaxed) =>
+          retryWithoutDemands(named, { flavor: target.flavor }, (relaxed) =>
             withFreeCheckNames(relaxed, (text) => target.ddl(bytesOf(text), { ...running, assignments: session })),
           );
         return flavor === "mysql" && dialect === "mariadb" ? runInMariadb(target, routed, assignments, run, signal) : run(assignments);
