@@ -269,6 +269,11 @@ test.each([
   expect([codes(`v ${column}`), codes(`v ${column}`, false, true)]).toEqual([[], expected]);
 });
 
+test("each family has its own idea of valid JSON", () => {
+  const column = "j TEXT, CONSTRAINT valid CHECK (json_valid(`j`))";
+  expect([codes(column), codes(column, false, true)]).toEqual([[], [26135]]);
+});
+
 test("series of MariaDB take other Unix times in a default", () => {
   const table = parseCreateTable("CREATE TABLE t (d DATETIME DEFAULT from_unixtime(0))", { flavor: "mariadb", schema: "d" });
   const server = (serverVersion: string) => ({ flavor: "mariadb", serverVersion, isTiDB: false }) as const;

@@ -12,7 +12,6 @@ const hasOwnRange = /\bfrom_unixtime\(/i;
 export function writeRisks(source: TableDefinition, target: TableDefinition): CodedError[] {
   const differs = (expression: string, type?: ColumnDefinition["type"]) =>
     dependsOnServer(computed(expression, type), source) || hasOwnRange.test(expression.replaceAll(quotedText, ""));
-  const isOtherCheck = (check?: string) => check !== undefined && jsonCheckedColumn(check) === undefined && differs(check);
   // The families fill in the computed values of a row in different orders.
   const filled = source.columns.filter(
     ({ generated, defaultSql = "" }) => generated !== undefined || /^[(`]|^\w+\(|^current_/i.test(defaultSql),
@@ -26,18 +25,19 @@ export function writeRisks(source: TableDefinition, target: TableDefinition): Co
     const isOtherDefault =
       hasSpareFraction(defaultSql, type) ||
       (isExpression(defaultSql) && (isOtherNow || readsComputed(defaultSql) || differs(defaultSql, type)));
+    const standsForJson = jsonCheckedColumn(check ?? "") === name;
     return [
       ...(typeFacts[type.name].textForm === undefined ? [] : [`${name} is text, not ${type.name.toUpperCase()}`]),
-      ...(jsonCheckedColumn(check ?? "") === name && there.type.name !== "json" ? [`${name} is text, which JSON_OBJECT() quotes`] : []),
+      ...(standsForJson && there.type.name !== "json" ? [`${name} is text, which JSON_OBJECT() quotes`] : []),
       ...(typeFacts[type.name].family === "geometry" && type.srid !== 0
         ? [`only MySQL puts latitude first if a value of ${name} has an SRID`]
         : []),
       ...(isOtherDefault ? [`the default of ${name} may give other values`] : []),
-      ...(isOtherCheck(check) ? [`the check of ${name} may accept other rows`] : []),
+      ...(check !== undefined && !standsForJson && differs(check) ? [`the check of ${name} may accept other rows`] : []),
     ];
   });
   for (const { name, expression, enforced } of source.checks)
-    if (enforced && isOtherCheck(expression)) parts.push(`check ${name} may accept other rows`);
+    if (enforced && differs(expression)) parts.push(`check ${name} may accept other rows`);
   for (const { name, kind, parts: keyParts } of source.indexes)
     if ((kind === "primary" || kind === "unique") && keyParts.some(({ column }) => losesPadding(column ?? "", source, target)))
       parts.push(`key ${name} no longer ignores trailing spaces`);

@@ -26,6 +26,13 @@ test.each([
   expect(differences(["mariadb", mariadb], ["mysql", mysql])).toEqual([]);
 });
 
+test("MySQL's JSON needs its check in MariaDB", () => {
+  const into = (check: string) =>
+    differences(["mysql", "(a json DEFAULT NULL)"], ["mariadb", `(a longtext COLLATE utf8mb4_bin DEFAULT NULL${check})`]);
+  expect(into("")).toEqual(["column a is JSON in the source, and takes any text in the target"]);
+  expect([...into(" CHECK (json_valid(`a`))"), ...into(", CONSTRAINT c CHECK (json_valid(`A`))")]).toEqual([]);
+});
+
 test.each([
   ["(a int NOT NULL)", "(a bigint NOT NULL)", "column a: type is int in the source and bigint in the target"],
   ["(a int)", "(a int DEFAULT NULL)", "column a: default is none in the source and NULL in the target"],

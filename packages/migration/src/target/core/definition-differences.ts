@@ -70,6 +70,7 @@ export function definitionDifferences(source: TableDefinition, target: TableDefi
     ...differences,
     ...constraintDifferences(source, target),
     ...blobDifferences(source, target, families),
+    ...(families.source === "mysql" && families.target === "mariadb" ? uncheckedJson(source, target) : []),
     ...(families.source === families.target ? [] : source.columns.flatMap(binaryMembers)),
     ...expressionDifferences(source, target, families),
   ];
@@ -128,6 +129,16 @@ function blobDifferences({ charset, columns }: TableDefinition, target: TableDef
         isBytesType(column.type.name) && isLargeType(column.type.name) && isText(column) && isText(findColumn(target.columns, column.name)),
     )
     .map(({ name }) => `column ${name}: default is in ${charset} in the source and in UTF-8 in the target`);
+}
+
+/** In MariaDB, only its check tells JSON from text. */
+function uncheckedJson(source: TableDefinition, { checks, columns }: TableDefinition): string[] {
+  const all = [...checks.map(({ expression }) => expression), ...columns.flatMap(({ check }) => check ?? [])];
+  const checked = new Set(all.map((check) => jsonCheckedColumn(check)?.toLowerCase()));
+  return source.columns
+    .filter(({ type, generated }) => type.name === "json" && generated === undefined)
+    .filter(({ name }) => findColumn(columns, name)?.type.name === "longtext" && !checked.has(name.toLowerCase()))
+    .map(({ name }) => `column ${name} is JSON in the source, and takes any text in the target`);
 }
 
 /** A definition holds members as text, so it cannot tell the byte FF from the letter ÿ. */
