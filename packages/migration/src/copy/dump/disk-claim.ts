@@ -4,7 +4,8 @@
  */
 import type { World } from "@skein/base";
 import { dmErrors } from "../../errors.ts";
-import { claimLost, type DumpClaim, isClaimName, isOwnerFile, newClaimName, ownerFile } from "./dump-folder.ts";
+import { isNamedLikeDump } from "./core/dump-files.ts";
+import { claimLost, type DumpClaim, isClaimName, isOwnerFile, metadataFirst, newClaimName, ownerFile } from "./dump-folder.ts";
 
 export async function claimDiskFolder(world: World, path: string, sourceId: string): Promise<DumpClaim> {
   const { disk } = world;
@@ -39,11 +40,8 @@ export async function claimDiskFolder(world: World, path: string, sourceId: stri
   };
 
   await disk.makeFolder(own);
-  const others = async () => (await disk.list(path)).filter((name) => name !== claimName && !isOwnerFile(name));
-  for (const name of (await others()).filter(isClaimName)) await discard(name);
-  // First, since a folder that has it counts as a whole dump.
-  if ((await disk.stat(`${path}/metadata`)) !== null) await discard("metadata");
-  for (const name of await others()) await discard(name);
+  for (const name of await disk.list(path)) if (isClaimName(name) && name !== claimName) await discard(name);
+  for (const name of metadataFirst((await disk.list(path)).filter(isNamedLikeDump))) await discard(name);
   return {
     write,
     create,

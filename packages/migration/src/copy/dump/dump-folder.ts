@@ -9,9 +9,10 @@ export interface DumpFolder extends Disposable {
   list(): Promise<ReadonlyMap<string, number> | null>;
   /** From an offset inside the file to its end. */
   read(name: string, offset: number): AsyncIterable<Uint8Array>;
-  /** Empties it for a new dump, and ends earlier claims. Throws 32030 if another source uses it. */
+  /** Removes the files of any earlier dump, and ends earlier claims. Throws 32030 if another source uses it. */
   claim(sourceId: string): Promise<DumpClaim>;
-  remove(): Promise<void>;
+  /** `metadata` goes first, since it marks a dump as complete. Other files are the user's, and keep the folder from being removed. */
+  remove(isUnwanted: (name: string) => boolean): Promise<void>;
 }
 
 /** A worker that was frozen wakes in the middle of its dump, and must not write into that of its successor. Files appear whole. */
@@ -39,6 +40,9 @@ export interface DumpWriter extends AsyncDisposable {
 export const ownerFile = (sourceId: string): string => `${encodeURIComponent(sourceId)}.source-id`;
 
 export const isOwnerFile = (name: string): boolean => name.endsWith(".source-id");
+
+export const metadataFirst = (names: readonly string[]): string[] =>
+  names.toSorted((a, b) => Number(b === "metadata") - Number(a === "metadata"));
 
 /** The files of a dump. Throws unless it is complete and all its rows can be loaded. */
 export async function listDump(folder: DumpFolder): Promise<ReadonlyMap<string, number>> {

@@ -1,8 +1,8 @@
-import { mkdtemp, readdir, readFile, rename, rm, writeFile } from "node:fs/promises";
+import { mkdir, mkdtemp, readdir, readFile, rename, rm, writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import { openConnection } from "@skein/mysql";
 import { type DatabaseServer, startMariadb, startMysql } from "@skein/servers";
-import { afterAll, beforeAll, describe, expect, onTestFinished, test } from "vitest";
+import { afterAll, beforeAll, beforeEach, describe, expect, onTestFinished, test } from "vitest";
 import type { SubtaskConfig } from "../../config/subtask-config.ts";
 import { catchUp } from "../../sync/testing/history.ts";
 import { loadCopyState } from "../copy-store.ts";
@@ -210,7 +210,7 @@ describe.each([
     const usual = config({});
     using shared = await openDumpFolder(world, { ...usual, loader: { ...usual.loader, dir: join(folder, "shared") } }, never);
     const claims = await Promise.allSettled([shared.claim("a"), shared.claim("b")]);
-    await shared.remove();
+    await shared.remove(() => true);
     expect(claims).toContainEqual({ status: "rejected", reason: expect.objectContaining({ code: 32030 }) });
   });
 
@@ -219,7 +219,7 @@ describe.each([
     using shared = await openDumpFolder(world, { ...usual, loader: { ...usual.loader, dir } }, never);
     await expectEarlierClaimRefused(shared);
     expect(await readdir(dir)).toEqual([...((await shared.list())?.keys() ?? [])]);
-    await shared.remove();
+    await shared.remove(() => true);
   });
 
   test("are loaded with `ignore` past duplicates, but not past a value that is too long", async () => {
@@ -417,6 +417,48 @@ describe.each([
       expect(await readdir(folder)).toEqual([]);
     }
     expect(await rowsOf(target, "d.keyless")).toEqual(await rowsOf(source, "d.keyless"));
+  });
+
+  describe("beside the user's own", () => {
+    const own = ["backup.sql", "last year", "notes.txt"];
+    const dumpAndList = async () => {
+      await using dump = createDumpUnit(world, config({ mode: "dump" }, "-T 'd.keyless,d.o/d.d %'"));
+      await dump.run(never);
+      return await readdir(join(folder, "dump"));
+    };
+    const loadAndList = async (change: Partial<SubtaskConfig> = {}) => {
+      await target.sql("DROP DATABASE IF EXISTS d; DROP DATABASE IF EXISTS dm_meta");
+      await using load = createLoadUnit(world, config({ mode: "load&sync", ...change }), { worker: "w" });
+      await load.run(never);
+      return await readdir(join(folder, "dump"));
+    };
+    const put = (name: string) => writeFile(join(folder, "dump", name), "DO 0;");
+    beforeEach(async () => {
+      await mkdir(join(folder, "dump", "last year"), { recursive: true });
+      for (const name of ["notes.txt", "last year/d.t.sql"]) await put(name);
+      return () => rm(join(folder, "dump"), { recursive: true });
+    });
+
+    test("replace only an earlier dump's", async () => {
+      const earlier = ["d.keyless-schema-view.sql", "a.b.c.00000.sql", "hr-schema-create.sql"];
+      for (const name of ["backup.sql", ...earlier]) await put(name);
+      expect((await dumpAndList()).filter((name) => [...own, ...earlier].includes(name))).toEqual(own);
+    });
+
+    test("are all that `clean-dump-file` removes", async () => {
+      await dumpAndList();
+      await put("d-schema-post.sql");
+      expect(await loadAndList()).toEqual(["d-schema-post.sql", "last year", "notes.txt"]);
+      expect(await readdir(join(folder, "dump", "last year"))).toEqual(["d.t.sql"]);
+    });
+
+    test("stay if a table was left out, or a warning names a file", async () => {
+      const names = await dumpAndList();
+      const blockAllowList = { doDbs: ["d"], doTables: [], ignoreDbs: [], ignoreTables: [{ schema: "d", table: "keyless" }] };
+      expect(await loadAndList({ blockAllowList })).toEqual(names);
+      await put("backup.sql");
+      expect(await loadAndList()).toEqual(["backup.sql", ...names]);
+    });
   });
 
   test("are refused if a table's rows come without its definition", async () => {

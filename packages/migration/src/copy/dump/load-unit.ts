@@ -35,8 +35,8 @@ import { finishFullText } from "../tables/full-text.ts";
 import { registerTargets } from "../tables/register-targets.ts";
 import { explainDuplicate, finishTargetTable, linkForeignKeys, targetName } from "../tables/structures.ts";
 import { type DumpMetadata, isOfReplica, isOwnDump, missingDefinitions, parseMetadata } from "./core/dump-files.ts";
-import { readDumpContents } from "./dump-contents.ts";
-import { isOwnerFile, ownerFile } from "./dump-folder.ts";
+import { type DumpContents, readDumpContents } from "./dump-contents.ts";
+import { type DumpFolder, isOwnerFile, ownerFile } from "./dump-folder.ts";
 import { type DataFile, type FileLoad, loadFile } from "./load-file.ts";
 import { claimOffsets, createCheckpointTable, type LoadedDump, openLoadedDump, removeOffsets, saveDump, wasLoaded } from "./loaded-dump.ts";
 import { type LoadedTable, prepareLoadedTables } from "./loaded-tables.ts";
@@ -52,6 +52,11 @@ interface LoadOptions {
 
 export function createLoadUnit(world: World, config: SubtaskConfig, options: LoadOptions, pace?: Pace): Unit {
   return new LoadUnit(world, config, options, pace);
+}
+
+interface LoadedFiles extends Pick<DumpContents, "files"> {
+  /** One of the files whose tables the task does not migrate. */
+  readonly leftOut: string | undefined;
 }
 
 class LoadUnit implements Unit {
@@ -162,13 +167,21 @@ class LoadUnit implements Unit {
       return;
     const dump = await openLoadedDump(folder);
     await this.#refuseOthersDump(dump);
-    const isLoaded = await this.#loadDump(dump, target, signal).catch(async (error: unknown) => {
+    const loaded = await this.#loadDump(dump, target, signal).catch(async (error: unknown) => {
       // Files that are being replaced fail in many ways, and none of those errors names the cause.
       const cause = signal.aborted ? null : await dump.confirm().catch((found: unknown) => found);
       throw dmErrors.dumpReplaced.is(cause) ? cause : error;
     });
     this.#warnings = await listWarnings(target, this.#config, signal);
-    if (isLoaded && mode === "load&sync" && cleanDumpFile) await folder.remove();
+    if (loaded !== null && mode === "load&sync" && cleanDumpFile) await this.#clean(folder, loaded);
+  }
+
+  /** The dump may be the only copy of a table that was left out, and a warning about a file asks the user to correct it. */
+  async #clean(folder: DumpFolder, { files, leftOut }: LoadedFiles): Promise<void> {
+    const doubt = this.#warnings.find(({ warning }) => dmErrors.dumpFileInDoubt.is(warning));
+    const reason = leftOut === undefined ? doubt?.warning.detail : `${leftOut} was not loaded`;
+    if (reason === undefined) await folder.remove((name) => name === "metadata" || files.has(name));
+    else this.#log.warn("the dump is kept despite clean-dump-file", { path: folder.path, reason });
   }
 
   /** A dump may be loaded under another source's name, but not in place of a source of the same task. */
@@ -193,8 +206,8 @@ class LoadUnit implements Unit {
     return target;
   }
 
-  /** Returns false if it was stopped before the end. */
-  async #loadDump(dump: LoadedDump, target: Target, signal: AbortSignal): Promise<boolean> {
+  /** Returns null if it was stopped before the end. */
+  async #loadDump(dump: LoadedDump, target: Target, signal: AbortSignal): Promise<LoadedFiles | null> {
     const config = this.#config;
     const timing = { startedMs: this.#world.clock.monotonicMs(), pace: this.#pace };
     const checkpoint = this.#checkpoint;
@@ -283,7 +296,7 @@ class LoadUnit implements Unit {
       });
     }
     await group.join();
-    if (this.#stopping) return false;
+    if (this.#stopping) return null;
     await dump.confirm();
     for (const shards of byTarget.values()) {
       const { route, place } = shards[0] as LoadedTable;
@@ -322,7 +335,8 @@ class LoadUnit implements Unit {
       ];
     if (metadata !== null) await this.#saveWatermarks(target, metadata, tables, flavor);
     await saveDump(target, checkpoint, dump, "loaded");
-    return true;
+    const [leftOut] = [...files].find(([, file]) => "table" in file && !tables.has(`${file.schema}\0${file.table}`)) ?? [];
+    return { files, leftOut };
   }
 
   get #doneBytes(): number {

@@ -3,8 +3,8 @@ import { type CompletedPart, type PutObjectRequest, S3 } from "@aws-sdk/client-s
 import { copyBytes, timeLimit, unlessAborted, type World } from "@skein/base";
 import type { ObjectUrl } from "../../config/object-url.ts";
 import { dmErrors } from "../../errors.ts";
-import { parseDumpFileName } from "./core/dump-files.ts";
-import { claimLost, type DumpClaim, type DumpFolder, type DumpWriter, isClaimName, newClaimName } from "./dump-folder.ts";
+import { isNamedLikeDump } from "./core/dump-files.ts";
+import { claimLost, type DumpClaim, type DumpFolder, type DumpWriter, isClaimName, metadataFirst, newClaimName } from "./dump-folder.ts";
 
 /** Stores take parts of at least 5 MiB. */
 const partBytes = 8 * 1024 * 1024;
@@ -104,7 +104,7 @@ export class ObjectFolder implements DumpFolder {
   /** Its prefix names the source. Not every store has conditional writes, so the claim is confirmed before each file appears. */
   async claim(): Promise<DumpClaim> {
     const own = newClaimName(this.#world);
-    await this.remove();
+    await this.remove(isNamedLikeDump);
     await this.#write(own, this.path);
     const confirmClaim = async () => {
       if (!(await this.#entries(own)).has(own)) throw claimLost(this.path);
@@ -126,11 +126,9 @@ export class ObjectFolder implements DumpFolder {
     };
   }
 
-  /** Removes dump files only, since the prefix may be shared. `metadata` goes first, because it marks a dump as complete. */
-  async remove(): Promise<void> {
+  async remove(isUnwanted: (name: string) => boolean): Promise<void> {
     for (const name of (await this.#entries()).keys().filter(isClaimName)) await this.#delete(name);
-    const names = [...(await this.#entries()).keys()].filter((name) => parseDumpFileName(name) !== null);
-    for (const name of names.toSorted((a, b) => Number(b === "metadata") - Number(a === "metadata"))) await this.#delete(name);
+    for (const name of metadataFirst([...(await this.#entries()).keys()].filter(isUnwanted))) await this.#delete(name);
   }
 
   async #delete(name: string): Promise<void> {

@@ -3,7 +3,7 @@ import type { World } from "@skein/base";
 import { isUrl, parseObjectUrl } from "../../config/object-url.ts";
 import type { SubtaskConfig } from "../../config/subtask-config.ts";
 import { claimDiskFolder } from "./disk-claim.ts";
-import { type DumpFolder, isClaimName } from "./dump-folder.ts";
+import { type DumpFolder, isClaimName, isOwnerFile, metadataFirst } from "./dump-folder.ts";
 
 const blockBytes = 256 * 1024;
 
@@ -38,7 +38,11 @@ function diskFolder(world: World, path: string): DumpFolder {
       }
     },
     claim: (sourceId) => claimDiskFolder(world, path, sourceId),
-    remove: () => disk.remove(path, { recursive: true }),
+    async remove(isUnwanted) {
+      const unwanted = (await disk.list(path)).filter((name) => isUnwanted(name) || isClaimName(name) || isOwnerFile(name));
+      for (const name of metadataFirst(unwanted)) await disk.remove(`${path}/${name}`, { recursive: isClaimName(name) });
+      if ((await disk.list(path)).length === 0) await disk.remove(path, { recursive: true });
+    },
     [Symbol.dispose]: () => {},
   };
 }

@@ -55,6 +55,11 @@ export function parseDumpFileName(name: string): DumpFile | null {
   return { kind: "data", schema: unescapeFileName(data[1] as string), table: unescapeFileName(data[2] as string), number: data[3] ?? "" };
 }
 
+const dumpNames = [/^metadata$/, /\.[^.]+\.sql$/, /(?:-schema(?:-\w+)?|\.[^.]+\.\d+)\.(?:sql|csv|parquet)(?:\.\w+)?$/];
+
+/** Whether it may be a part of a dump, whichever tool wrote or compressed it. */
+export const isNamedLikeDump = (name: string): boolean => dumpNames.some((pattern) => pattern.test(name));
+
 /** Other tools write a placeholder table for each view. */
 export function withoutViews(names: readonly string[]): string[] {
   const placeholders = new Set(names.flatMap((name) => (name.endsWith("-schema-view.sql") ? name.replace(/-view\.sql$/, ".sql") : [])));
