@@ -114,6 +114,13 @@ describe.each(["optimistic", "pessimistic"] as const)("%s", (shardMode) => {
     expect(await target.sql("SELECT c FROM s.t")).toEqual([{ c: "3" }]);
   });
 
+  test("a shard deletes a row by its BINARY key after another has made the key longer", async () => {
+    const tables = "CREATE TABLE t (id BINARY(1) PRIMARY KEY); INSERT t VALUES (#), (# + 2)";
+    const logged = "ALTER TABLE s1.t MODIFY id BINARY(2); DELETE FROM s2.t WHERE id = '4'; ALTER TABLE s2.t MODIFY id BINARY(2)";
+    expect(await rollOut(tables, async () => void (await source.sql(logged)))).toEqual([]);
+    expect(await target.sql("SELECT GROUP_CONCAT(HEX(id) ORDER BY id) ids FROM s.t")).toEqual([{ ids: "3100,3200,3300" }]);
+  });
+
   test("a dropped database is not blamed for the table of another that is dropped later", async () => {
     const drops = async () => void (await source.sql("DROP DATABASE s1; DROP DATABASE s2"));
     expect(await rollOut("CREATE TABLE t# (id INT PRIMARY KEY)", drops)).toEqual([]);

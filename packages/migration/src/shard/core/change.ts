@@ -11,6 +11,7 @@ import {
   isSameIndex,
   isUnique,
   nameOf,
+  padsOtherwise,
   readsClock,
   type Structure,
 } from "./structure.ts";
@@ -155,7 +156,7 @@ function dropped(name: string, before: Structure): Effect {
 function modified(name: string, before: Structure, after: Structure): Effect {
   const [was, column] = [columnOf(before, name), columnOf(after, name)];
   if (was === undefined || column === undefined) return { kind: "none" };
-  if (!holds(column, was)) return together(holds(was, column) ? "other" : "type");
+  if (!holds(column, was)) return together(holds(was, column) || padsOtherwise(was, column) ? "other" : "type");
   const isPlain =
     was.type.collation === column.type.collation &&
     was.autoIncrement === column.autoIncrement &&

@@ -1,5 +1,6 @@
-import { type ColumnDefinition, parseCreateTable } from "@skein/mysql";
+import { type ColumnDefinition, parseCreateTable, parseStatement } from "@skein/mysql";
 import { expect, test } from "vitest";
+import { describeChange } from "./change.ts";
 import { fillsAlike } from "./structure.ts";
 
 test.each([
@@ -10,4 +11,15 @@ test.each([
   const sql = `CREATE TABLE t (a FLOAT DEFAULT ${value}, b DOUBLE DEFAULT ${value})`;
   const [float, double] = parseCreateTable(sql, { flavor: "mariadb", schema: "s" }).columns;
   expect(fillsAlike(float as ColumnDefinition, double as ColumnDefinition)).toBe(expected);
+});
+
+test.each([
+  ["VARBINARY(2)", "VARBINARY(4)", { kind: "widenColumn" }],
+  ["BINARY(2)", "BINARY(4)", { kind: "together", reason: "other" }],
+  ["BINARY(4)", "BINARY(2)", { kind: "together", reason: "other" }],
+])("a change from %s to %s is %j", (was, now, effect) => {
+  const flavor = "mariadb";
+  const table = (type: string) => parseCreateTable(`CREATE TABLE t (id INT PRIMARY KEY, b ${type})`, { flavor, schema: "s" });
+  const sql = `ALTER TABLE t MODIFY b ${now}`;
+  expect(describeChange(sql, parseStatement(sql, { flavor }), table(was), table(now)).effect).toMatchObject(effect);
 });

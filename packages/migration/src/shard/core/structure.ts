@@ -75,9 +75,14 @@ export function holds(wide: ColumnDefinition, narrow: ColumnDefinition): boolean
   return (
     (wide.nullable || !narrow.nullable) &&
     wide.generated?.expression === narrow.generated?.expression &&
-    holdsAllValues(narrow.type, wide.type)
+    holdsAllValues(narrow.type, wide.type) &&
+    !padsOtherwise(wide, narrow)
   );
 }
+
+/** A longer BINARY has room for the values of a shorter one, but appends zeros to them. */
+export const padsOtherwise = ({ type: one }: ColumnDefinition, { type: other }: ColumnDefinition): boolean =>
+  one.name === "binary" && other.name === "binary" && one.length !== other.length;
 
 /** Whether rows that omit the column get the same value. */
 export function fillsAlike(one: ColumnDefinition, other: ColumnDefinition): boolean {

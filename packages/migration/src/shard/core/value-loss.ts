@@ -11,7 +11,6 @@ import {
   quoteIdentifier,
   type SessionFacts,
   type TableDefinition,
-  typeFacts,
 } from "@skein/mysql";
 import { dropsUnlisted } from "../../sync/ddl/core/row-set-effects.ts";
 import { dropsDuplicates, followsRow, retiredBy } from "./change.ts";
@@ -130,8 +129,7 @@ function statedLoss(part: AlterTable, target: TableDefinition): string | null {
 /** Engines that keep no rows of their own. */
 const rowless = /^(?:blackhole|federated|merge|mrg_myisam)$/i;
 
-/** A longer BINARY pads its values, and AUTO_INCREMENT replaces zeros. */
+/** AUTO_INCREMENT replaces zeros. */
 function keepsValues(was: ColumnDefinition, now: ColumnDefinition | undefined): boolean {
-  if (now === undefined || !holds(now, was) || (now.autoIncrement === true && was.autoIncrement !== true)) return false;
-  return typeFacts[was.type.name].family !== "fixedBytes" || was.type.length === now.type.length;
+  return now !== undefined && holds(now, was) && (now.autoIncrement !== true || was.autoIncrement === true);
 }

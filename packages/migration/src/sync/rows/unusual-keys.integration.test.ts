@@ -53,6 +53,31 @@ test("from MySQL: a dropped column leaves the unique keys that it was part of", 
   expect(await warningsOf(await prepare(mysql, other, { copied, logged: "ALTER TABLE t DROP b, DROP e" }))).toEqual([]);
 });
 
+describe.each(["mariadb", "mysql"])("rows are found in %s although it pads, trims or rounds their values,", (family) => {
+  const noPad = family === "mysql" ? "utf8mb4_0900_bin" : "utf8mb4_nopad_bin";
+  test.each([
+    ["BINARY(2)", "BINARY(4)", "seq"],
+    ["VARBINARY(4)", "BINARY(4)", "seq"],
+    ["VARCHAR(4)", "BINARY(4)", "seq"],
+    ["VARBINARY(4)", `CHAR(4) COLLATE ${noPad}`, "CONCAT(seq, '  ')"],
+    ["VARCHAR(4)", `CHAR(4) COLLATE ${noPad}`, "CONCAT(seq, '  ')"],
+    ["VARCHAR(4) CHARSET utf16", `CHAR(4) COLLATE ${noPad}`, "CONCAT(seq, '† ')"],
+    ["DECIMAL(4,1)", "FLOAT", "seq + 0.1"],
+  ])("from %s to %s", async (own, there, value) => {
+    const tables = (type: string) => `CREATE TABLE t (k ${type} PRIMARY KEY, v INT); CREATE TABLE keyless (k ${type}, v INT);`;
+    const changes = (table: string) => `DELETE FROM ${table} WHERE v < 49; UPDATE ${table} SET v = 0 WHERE v = 49;`;
+    const target = targetNamed(family);
+    const config = await prepare(mariadb, target, {
+      prepared: tables(there),
+      copied: `${tables(own)} INSERT t SELECT ${value}, seq FROM seq_1_to_50; INSERT keyless SELECT * FROM t`,
+      logged: changes("t") + changes("keyless"),
+    });
+    await catchUp(config);
+    for (const table of ["t", "keyless"])
+      expect(await target.sql(`SELECT v FROM d.${table} ORDER BY v`)).toEqual([{ v: "0" }, { v: "50" }]);
+  });
+});
+
 describe.each([false, true])("a column that only the target has, with safe-mode %s", (safeMode) => {
   test.each(["mariadb", "mysql"])("keeps its values in %s when keys change", async (family) => {
     const target = targetNamed(family);

@@ -9,6 +9,7 @@ test.each([
   ["v INT", "v BIGINT, n INT, KEY (v)", false],
   ["v ENUM('a')", "v ENUM('a','b')", false],
   ["v BIGINT", "v INT", true],
+  ["v BINARY(2)", "v BINARY(4)", true],
   ["v VARCHAR(9)", "v VARCHAR(9) CHARSET utf8mb4", true],
   ["v ENUM('a')", "v ENUM('b','a')", true],
   ["v ENUM('a')", "v VARCHAR(9)", true],

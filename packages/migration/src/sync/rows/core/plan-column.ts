@@ -20,6 +20,7 @@ import { isShortYear, shortYearLiteral, wholeYear } from "../../../target/core/s
 import { changesValue, replacesNull } from "../../../target/core/strictness.ts";
 import { defaultSqlFor } from "../../core/column-defaults.ts";
 import { lacksCharset } from "../../tables/core/first-structure.ts";
+import { storedForm } from "./stored-form.ts";
 
 export interface PlanColumn {
   readonly name: string;
@@ -164,7 +165,20 @@ export function planColumn(
           },
   };
   if (isShort && source.type.name === "year") return withCentury(column);
-  return numberOf === null && source.type.members?.includes("") === true ? withMemberText(column, source) : column;
+  const stored = target === undefined ? null : storedForm(source.type, target.type);
+  const found = stored === null ? column : soughtAs(column, stored);
+  return numberOf === null && source.type.members?.includes("") === true ? withMemberText(found, source) : found;
+}
+
+function soughtAs(column: PlanColumn, convert: (value: Value) => Value): PlanColumn {
+  const { comparable, matches, image } = column;
+  const converting = (write: (value: Value) => ByteString) => (value: Value) => write(convert(value));
+  return {
+    ...column,
+    comparable: converting(comparable),
+    matches: converting(matches),
+    image: image && { ...image, literal: converting(image.literal), selected: converting(image.selected) },
+  };
 }
 
 function withCentury(column: PlanColumn): PlanColumn {
@@ -181,16 +195,8 @@ function withCentury(column: PlanColumn): PlanColumn {
 
 /** The numbers that stand for ambiguous values mean something else in a column without the same members. */
 function withMemberText(column: PlanColumn, { type }: ColumnDefinition): PlanColumn {
-  const { literal, comparable, matches, image } = column;
-  const ofText = (write: (value: Value) => ByteString) => (value: Value) =>
-    write(value === null || typeof value === "string" ? value : bytesOf(memberText(type, BigInt(value))));
-  return {
-    ...column,
-    literal: ofText(literal),
-    comparable: ofText(comparable),
-    matches: ofText(matches),
-    image: image && { ...image, literal: ofText(image.literal), selected: ofText(image.selected) },
-  };
+  const textOf = (value: Value) => (value === null || typeof value === "string" ? value : bytesOf(memberText(type, BigInt(value))));
+  return { ...soughtAs(column, textOf), literal: (value) => column.literal(textOf(value)) };
 }
 
 const printed = (sql: ByteString) => `CAST(CAST(${sql} AS CHAR CHARACTER SET utf8mb4) AS BINARY)`;

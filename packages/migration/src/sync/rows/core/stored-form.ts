@@ -1,0 +1,22 @@
+/** Some columns store another value than they are given, so a row is only found by what the target has made of it. */
+import { type ColumnType, typeFacts, type Value } from "@skein/mysql";
+
+const wideSpaces: Readonly<Record<string, string>> = { ucs2: "\0 ", utf16: "\0 ", utf16le: " \0", utf32: "\0\0\0 " };
+
+/** Null if the type `there` stores the values of `own` as they are, or compares them as if it did. */
+export function storedForm(own: ColumnType, there: ColumnType): ((value: Value) => Value) | null {
+  const { family } = typeFacts[own.name];
+  if (family === "decimal" || family === "integer")
+    return there.name === "float" ? (value) => (value === null ? null : Math.fround(Number(value))) : null;
+  if (there.name === "binary" && (own.name !== "binary" || own.length !== there.length))
+    return (value) => (typeof value === "string" ? value.padEnd(there.length ?? 1, "\0") : value);
+  if (there.name !== "char" || own.name === "char" || (family !== "text" && family !== "bytes")) return null;
+  const space = wideSpaces[own.charset ?? ""] ?? " ";
+  return (value) => (typeof value === "string" ? withoutTrailing(space, value) : value);
+}
+
+function withoutTrailing(space: string, text: string): string {
+  let end = text.length;
+  while (text.endsWith(space, end)) end -= space.length;
+  return text.slice(0, end);
+}
