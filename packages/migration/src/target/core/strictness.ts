@@ -113,6 +113,8 @@ function fillsItself({ nullable, defaultSql, autoIncrement, generated }: ColumnD
 
 function takesAll(from: ColumnDefinition, to: ColumnDefinition): boolean {
   if ((from.nullable && !to.nullable) || (from.generated === undefined && to.generated !== undefined)) return false;
+  const { packed, textForm } = typeFacts[from.type.name];
+  if (packed !== undefined && textForm !== undefined && holdsAllValues(textForm, to.type)) return true;
   return holdsAllValues(from.type, to.type) && !mayLackCharacters(from.type, to.type);
 }
 
@@ -242,11 +244,13 @@ function roundsAsFloat(own: ColumnType, there: ColumnType): ((value: Value) => b
   return checks.length === 0 ? null : (value) => value !== null && checks.some((check) => check(value));
 }
 
-/** An ALTER in place gives a FLOAT or DOUBLE its (M,D) without rounding the rows. A server's own rounding is off in the last bits. */
+/** An ALTER in place gives a FLOAT or DOUBLE its (M,D) without rounding the rows. A server's own rounding is off in the last bits, except for zero. */
 export function hasHiddenDigits(value: number, own: ColumnType, { length = 0, decimals = 0 }: ColumnType): boolean {
   const noise = Math.max(1, Math.abs(value)) * (own.name === "float" ? 2 ** -22 : 2 ** -50);
   const scale = 10 ** decimals;
-  return Math.abs(Math.round(value * scale) / scale - value) > noise || Math.abs(value) - noise > 10 ** (length - decimals) - 1 / scale;
+  const rounded = Math.round(value * scale) / scale;
+  if (rounded === 0) return value !== 0;
+  return Math.abs(rounded - value) > noise || Math.abs(value) - noise > 10 ** (length - decimals) - 1 / scale;
 }
 
 function isClock(name: TypeName): boolean {
