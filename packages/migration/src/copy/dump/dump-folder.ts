@@ -48,7 +48,8 @@ export const metadataFirst = (names: readonly string[]): string[] =>
 export async function listDump(folder: DumpFolder): Promise<ReadonlyMap<string, number>> {
   const refusal = (why: string) => dmErrors.loadRun([], new Error(why));
   const sizes = await folder.list();
-  if (sizes === null) throw refusal(`the folder ${folder.path} of the dump doesn't exist`);
+  if (sizes === null)
+    throw refusal(`the folder ${folder.path} of the dump doesn't exist (a dump adds its task's name to dir, and a load does not)`);
   if (!sizes.has("metadata")) throw refusal(`${folder.path}/metadata doesn't exist: the dump is incomplete`);
   // A backup or a checksum beside its file does no harm.
   const isPacked = (name: string) => /\.sql\.\w+$/.test(name) && !name.endsWith(".sql") && !sizes.has(name.replace(/\.\w+$/, ""));
