@@ -51,6 +51,27 @@ describe.each(families)("values of %s's binlog are those of SELECT", (family, st
     expect(wrong).toEqual([]);
     expect(compared).toBeGreaterThan(1000);
   });
+
+  // The log lists charsets and signs only for the types that have them, in one of two forms.
+  test.each([
+    ["each charset", { a: 8, b: 11, c: 46 }],
+    ["a usual charset and its exceptions", { a: 8, b: 46, c: 46, d: 46, e: 46 }],
+  ])("no type shifts the charset or sign of a later column, in a log with %s", async (_form, collations) => {
+    const names: Record<number, string> = { 8: "latin1_swedish_ci", 11: "ascii_general_ci", 46: "utf8mb4_bin" };
+    const texts = Object.entries(collations).map(([name, id]) => `${name} CHAR(1) COLLATE ${names[id]}`);
+    await connection.execute("SET GLOBAL binlog_row_metadata = FULL");
+    const start = await currentPosition(connection);
+    for (const { sql } of cases) {
+      await connection.execute("DROP TABLE IF EXISTS d.later");
+      await connection.execute(Buffer.from(`CREATE TABLE d.later (v ${sql}, ${texts.join()}, u INT UNSIGNED, s INT)`).toString("latin1"));
+      await connection.execute("INSERT INTO d.later () VALUES ()");
+    }
+    const logged = [];
+    for await (const batch of openBinlogStream(world, adminLogin(server), { serverId: 4711, start, untilEnd: true }))
+      for (const event of batch)
+        if (event.kind === "rows") logged.push(event.table.columns.slice(1).map(({ collation, unsigned }) => collation ?? unsigned));
+    expect(logged).toEqual(cases.map(() => [...Object.values(collations), true, false]));
+  });
 });
 
 /** Inserts, updates and deletes each value; returns what SELECT said of them. */

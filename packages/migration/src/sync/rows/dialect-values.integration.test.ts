@@ -144,6 +144,12 @@ describe("values that MySQL changes when it copies a table", () => {
   });
 });
 
+test("texts beside a vector of MySQL keep their charsets", () =>
+  check(mysql9, mariadb11, {
+    copied: "CREATE TABLE t (id INT PRIMARY KEY, v VECTOR(1), a CHAR(1) CHARSET latin1, b CHAR(2), c TEXT, d TEXT, w VECTOR(1))",
+    logged: "INSERT t VALUES (1, x'0000803f', 'é', 'é', '😀', 'ü', x'0000803f')",
+  }));
+
 test("vectors without a key are found in MySQL", async () => {
   const copied = "CREATE TABLE t (n INT, v VECTOR(1)); INSERT t VALUES (1, x'0000803f'), (1, x'00000040'), (1, x'00004040')";
   const logged = `UPDATE t SET n = 2 WHERE HEX(v) = '00000040'; DELETE FROM t WHERE HEX(v) = '0000803F';

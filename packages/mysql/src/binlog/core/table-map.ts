@@ -89,7 +89,9 @@ const numericTypes: ReadonlySet<number> = new Set([
   columnType.float,
   columnType.double,
 ]);
+/** Types with an entry in the charset list. */
 const textTypes: ReadonlySet<number> = new Set([
+  columnType.vector,
   columnType.varchar,
   columnType.varString,
   columnType.string,
@@ -232,6 +234,7 @@ function defaultCharset(value: ByteReader, columns: Draft[]): void {
 
 function eachCharset(value: ByteReader, columns: Draft[]): void {
   for (const column of columns) column.collation = readLength(value);
+  if (value.left > 0) throw new MalformedBinlogError("more charsets than the table has columns with one");
 }
 
 function readMembers(value: ByteReader, columns: Draft[]): void {
