@@ -78,6 +78,40 @@ describe.each(["mariadb", "mysql"])("rows are found in %s although it pads, trim
   });
 });
 
+describe("two rows share the target's primary key for a moment,", () => {
+  async function rowsAfter(sourceKey: string, logged: string, safeMode = false) {
+    const config = await prepare(mariadb, other, {
+      prepared: "CREATE TABLE t (id INT, u INT PRIMARY KEY, own INT DEFAULT 0)",
+      copied: `CREATE TABLE t (id INT ${sourceKey}, u INT NOT NULL); INSERT t VALUES (1, 5)`,
+      logged: `BEGIN; ${logged}; COMMIT`,
+    });
+    await other.sql("UPDATE d.t SET own = 7");
+    await catchUp({ ...config, syncer: { ...config.syncer, safeMode } });
+    return (await other.sql("SELECT CONCAT_WS(' ', id, u, own) r FROM d.t ORDER BY id")).map(({ r }) => r);
+  }
+  const replaced = "INSERT t VALUES (2, 5); DELETE FROM t WHERE id = 1";
+
+  describe.each([false, true])("with safe-mode %s,", (safeMode) => {
+    test.each([
+      [replaced, "2 5 0"],
+      ["INSERT t VALUES (2, 5); DELETE FROM t WHERE id = 2", "1 5 7"],
+    ])("in %s", async (logged, row) => {
+      expect(await rowsAfter("PRIMARY KEY", logged, safeMode)).toEqual([row]);
+    });
+
+    test("and stop the task if both stay", async () => {
+      const logged = "INSERT t VALUES (2, 5), (3, 5); DELETE FROM t WHERE id = 1";
+      await expect(rowsAfter("PRIMARY KEY", logged, safeMode)).rejects.toMatchObject({ code: 36105 });
+    });
+  });
+
+  test("unlike a row that only changes the source's key", async () => {
+    expect(await rowsAfter("PRIMARY KEY", "UPDATE t SET id = 2")).toEqual(["2 5 7"]);
+  });
+
+  test("which stops the task if the source has no key", () => expect(rowsAfter("", replaced)).rejects.toMatchObject({ code: 36105 }));
+});
+
 describe.each([false, true])("a column that only the target has, with safe-mode %s", (safeMode) => {
   test.each(["mariadb", "mysql"])("keeps its values in %s when keys change", async (family) => {
     const target = targetNamed(family);

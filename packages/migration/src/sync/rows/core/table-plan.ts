@@ -27,6 +27,7 @@ import { foldOf, foldPart } from "./key-folds.ts";
 import { type PlanColumn, planColumn, withEveryPartition, withExactJson, withRefusal } from "./plan-column.ts";
 import { keyOf } from "./table-key.ts";
 import { takeWhile } from "./take-while.ts";
+import { tellingColumns } from "./telling-columns.ts";
 
 export interface UniqueKey {
   /** Null if computed by the target from what is not known here, so any change of the row may change it. */
@@ -219,11 +220,17 @@ export function planTable(
     const parts = index.parts.map((part) => (part.column === null ? undefined : position.get(part.column.toLowerCase())));
     return [{ index, parts }];
   });
-  const key = uniques.find(
+  const targetKey = uniques.find(
     ({ index, parts }) =>
       parts.every((part) => part !== undefined && targetOf[part]?.nullable === false) &&
       index.parts.every(({ prefixLength }) => prefixLength === undefined),
   );
+  const isStricter = hasStricterKey(source, target, { source: isFromMariadb ? "mariadb" : "mysql", target: dialect });
+  const telling = isStricter && targetKey !== undefined ? tellingColumns(source, targetKey.index, position) : [];
+  const added = (telling ?? []).map((name) => position.get(name));
+  // A key with more columns is unique too.
+  if (targetKey !== undefined && added.length > 0) uniques.push({ ...targetKey, parts: [...targetKey.parts, ...added] });
+  const key = added.length > 0 ? uniques.at(-1) : targetKey;
   const keyColumns = key === undefined ? null : (key.parts as number[]);
   const counterIndex = columns.find((_, at) => targetOf[at]?.autoIncrement === true)?.sourceIndex ?? -1;
   // After a rollback to a savepoint, InnoDB may leave a restored row out of a full-text index.
@@ -280,13 +287,13 @@ export function planTable(
     overwritesSingly: dialect === "mysql" && hasWords,
     longKeys: uniques.flatMap(({ index }, at) => (dialect === "mariadb" && index.kind === "unique" && index.using === "hash" ? at : [])),
     plainInserts: hasPeriodKey || keepsRowStart || isSequence,
-    hasStricterKey: hasStricterKey(source, target, { source: isFromMariadb ? "mariadb" : "mysql", target: dialect }),
+    hasStricterKey: isStricter,
     isStrict: !takesSameValues(source, { ...target, columns: judged }, extracted),
     keepsRowStart,
     // Only the last state of a sequence counts.
     identity: isSequence
       ? () => 0
-      : keyColumns === null || keepsOrder
+      : keyColumns === null || keepsOrder || telling === null
         ? null
         : withNumbersApart(source, identityOf(keyColumns.map((part) => columns[part] as PlanColumn))),
     keys: uniques.map(({ parts }) => knownParts(parts)),
