@@ -61,6 +61,11 @@ export interface IndexDefinition {
   readonly options?: readonly string[];
 }
 
+/** The primary key is unique too. */
+export function isUnique({ kind }: Pick<IndexDefinition, "kind">): boolean {
+  return kind === "primary" || kind === "unique";
+}
+
 export interface ForeignKeyDefinition {
   readonly name: string;
   readonly columns: readonly string[];

@@ -1,6 +1,6 @@
 /** Facts of tables in one plain form: from a tracked structure, and from a server's information_schema. Tests compare the two. */
 import type { SqlRow } from "@skein/servers";
-import type { ColumnDefinition, TableDefinition } from "../core/table.ts";
+import { type ColumnDefinition, isUnique, type TableDefinition } from "../core/table.ts";
 import { createLexer, type ServerFlavor, stringSql } from "../ddl/core/lexer.ts";
 
 export interface TableFacts {
@@ -36,7 +36,7 @@ export function factsOf(table: TableDefinition, flavor: ServerFlavor): TableFact
           if (part.column === null) return `(${plainExpression(part.expression ?? "")})${part.descending ? " desc" : ""}`;
           return `${part.column}${part.prefixLength === undefined ? "" : `(${part.prefixLength})`}${part.descending ? " desc" : ""}`;
         });
-        const unique = index.kind === "unique" || index.kind === "primary";
+        const unique = isUnique(index);
         const kind = index.kind === "fulltext" || index.kind === "spatial" ? index.kind : unique ? "unique" : "plain";
         return `${index.name}: ${kind} ${parts.join(", ")}${index.invisible ? " invisible" : ""}`;
       })

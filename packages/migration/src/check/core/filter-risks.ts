@@ -1,7 +1,15 @@
 /** Filters judge one table and one kind of event at a time. Cascades and partitions remove rows in ways that they do not see, and a row without a key is found by its values. */
 
 import type { CodedError } from "@skein/base";
-import { type ColumnType, findColumn, type IndexDefinition, ignoresForeignKeys, quoteTable, type TableDefinition } from "@skein/mysql";
+import {
+  type ColumnType,
+  findColumn,
+  type IndexDefinition,
+  ignoresForeignKeys,
+  isUnique,
+  quoteTable,
+  type TableDefinition,
+} from "@skein/mysql";
 import type { SubtaskConfig } from "../../config/subtask-config.ts";
 import { dmErrors } from "../../errors.ts";
 import { disputedColumns, plainUseOf } from "../../expression/core/disputed-columns.ts";
@@ -171,8 +179,6 @@ function hasRowKey({ indexes, columns }: TableDefinition): boolean {
   const isNotNull = (name: string | null) => findColumn(columns, name ?? "")?.nullable === false;
   return indexes.filter(isUnique).some(({ parts }) => parts.every(({ column }) => isNotNull(column)));
 }
-
-const isUnique = ({ kind }: IndexDefinition) => kind === "primary" || kind === "unique";
 
 function cascadesOf(table: TableDefinition) {
   return (ignoresForeignKeys(table) ? [] : table.foreignKeys).flatMap((key) => {

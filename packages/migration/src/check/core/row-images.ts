@@ -4,6 +4,7 @@ import {
   findColumn,
   isKeptAsBlob,
   isRowStart,
+  isUnique,
   quoteIdentifier,
   quoteTable,
   type ServerFlavor,
@@ -99,7 +100,7 @@ function filtersLackingColumns(table: TableDefinition, { expressionFilters, case
 }
 
 function uniqueKeys({ indexes }: TableDefinition): string[][] {
-  return indexes.filter(({ kind }) => kind === "primary" || kind === "unique").map(({ parts }) => parts.map(({ column }) => column ?? ""));
+  return indexes.filter(isUnique).map(({ parts }) => parts.map(({ column }) => column ?? ""));
 }
 
 const nameOf = ({ schema, name }: TableDefinition) => quoteTable(schema, name);

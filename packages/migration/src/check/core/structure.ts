@@ -8,6 +8,7 @@ import {
   isBytesType,
   isIntegerType,
   isTextType,
+  isUnique,
   mapCollation,
   type TableDefinition,
   targetCreateTable,
@@ -211,7 +212,7 @@ function hasOwnValue(column: ColumnDefinition): boolean {
 }
 
 function keysOf(table: TableDefinition): string[] {
-  return table.indexes.filter(({ kind }) => kind === "primary" || kind === "unique").map(partsOf);
+  return table.indexes.filter(isUnique).map(partsOf);
 }
 
 function partsOf({ parts }: IndexDefinition): string {

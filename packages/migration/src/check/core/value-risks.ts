@@ -6,6 +6,7 @@ import {
   hasHiddenPeriod,
   ignoresForeignKeys,
   isRowEnd,
+  isUnique,
   quoteIdentifier,
   quoteTable,
   type TableDefinition,
@@ -132,5 +133,5 @@ function isCascaded({ name }: ColumnDefinition, { foreignKeys }: TableDefinition
 
 function counterMayLag({ name }: ColumnDefinition, { engine, indexes }: TableDefinition, isTiDB: boolean): boolean {
   if (!isTiDB && engine?.toLowerCase() === "innodb") return false;
-  return indexes.some(({ kind, parts }) => (kind === "primary" || kind === "unique") && parts.every(({ column }) => column !== name));
+  return indexes.some((index) => isUnique(index) && index.parts.every(({ column }) => column !== name));
 }

@@ -1,6 +1,6 @@
 /** Parts of a definition that arrive as they are, but may treat the application's own writes differently after it switches over. */
 import type { CodedError } from "@skein/base";
-import { type ColumnDefinition, findColumn, isTextOrBytesType, quoteTable, type TableDefinition, typeFacts } from "@skein/mysql";
+import { type ColumnDefinition, findColumn, isTextOrBytesType, isUnique, quoteTable, type TableDefinition, typeFacts } from "@skein/mysql";
 import { dmErrors } from "../../errors.ts";
 import { jsonCheckedColumn } from "../../target/core/shown-table.ts";
 import { computed, dependsOnServer, isExpression, losesPadding, mentions, quotedText } from "./dependencies.ts";
@@ -38,8 +38,8 @@ export function writeRisks(source: TableDefinition, target: TableDefinition): Co
   });
   for (const { name, expression, enforced } of source.checks)
     if (enforced && differs(expression)) parts.push(`check ${name} may accept other rows`);
-  for (const { name, kind, parts: keyParts } of source.indexes)
-    if ((kind === "primary" || kind === "unique") && keyParts.some(({ column }) => losesPadding(column ?? "", source, target)))
+  for (const { name, parts: keyParts } of source.indexes.filter(isUnique))
+    if (keyParts.some(({ column }) => losesPadding(column ?? "", source, target)))
       parts.push(`key ${name} no longer ignores trailing spaces`);
   return parts.length === 0 ? [] : [dmErrors.writesMayDiffer([quoteTable(source.schema, source.name), parts.join("; ")])];
 }

@@ -7,6 +7,7 @@ import {
   findColumn,
   isRowEnd,
   isRowStart,
+  isUnique,
   jsonTypesSql,
   quoteTable,
   type TableDefinition,
@@ -88,7 +89,7 @@ export function bySourceKey(table: ComparedTable): ComparedTable | null {
     const { type, constant } = source.columns[at] as SideColumn;
     return constant === null && /^(?:integer|decimal|text|bytes|fixedBytes|temporal)$/.test(typeFacts[type.name].family);
   });
-  const parts = source.definition.indexes.flatMap((index) => (index.kind === "primary" || index.kind === "unique" ? index.parts : []));
+  const parts = source.definition.indexes.flatMap((index) => (isUnique(index) ? index.parts : []));
   const isIndexOrder = parts.every(({ prefixLength, descending }) => prefixLength === undefined && descending !== true);
   return sortsAsItCompares && isIndexOrder ? { ...table, order: table.key } : null;
 }
@@ -168,7 +169,7 @@ function uniqueKey(side: Side, notNull: readonly number[]): number[] | null {
 function indexesOf({ definition, columns }: Side) {
   const placeOf = (name: string | null) => columns.findIndex(({ index }) => definition.columns[index]?.name === name);
   return definition.indexes
-    .filter(({ kind }) => kind === "primary" || kind === "unique" || kind === "index")
+    .filter((index) => isUnique(index) || index.kind === "index")
     .map(({ kind, parts }) => ({ kind, parts: parts.map(({ column }) => placeOf(column)) }));
 }
 

@@ -16,6 +16,7 @@ import {
   isIntegerType,
   isNoPad,
   isSizedType,
+  isUnique,
   quoteIdentifier,
   type ServerFlavor,
   type TableDefinition,
@@ -63,7 +64,7 @@ export function chunkKey(table: TableDefinition, flavor: ServerFlavor): ChunkKey
   const column = (name: string | null) => table.columns.find((one) => one.name.toLowerCase() === name?.toLowerCase());
   const isUsable = (index: IndexDefinition) =>
     index.invisible !== true &&
-    (index.kind === "primary" || index.kind === "unique") &&
+    isUnique(index) &&
     index.parts.every((part) => part.column !== null && part.prefixLength === undefined && suitsRanges(column(part.column), flavor));
   const index = table.indexes.find((one) => one.kind === "primary" && isUsable(one)) ?? table.indexes.find(isUsable);
   if (index === undefined) return null;

@@ -6,6 +6,7 @@ import {
   type ByteString,
   type Connection,
   type ExecuteResult,
+  isUnique,
   type MysqlServerError,
   parseTextRow,
   quoteTable,
@@ -124,9 +125,9 @@ function keysIn(batch: RowPacketBatch, { definition, columns }: TargetTablePlace
     if (name === null || column === null || column === undefined) return null;
     return (row) => (row[field] === null ? null : boundLiteral(column, row[field] as ByteString));
   };
-  return definition.indexes.flatMap(({ kind, parts }) => {
+  return definition.indexes.filter(isUnique).flatMap(({ parts }) => {
     const readers = parts.map(({ column }) => readerOf(column));
-    if ((kind !== "primary" && kind !== "unique") || !readers.every((read) => read !== null)) return [];
+    if (!readers.every((read) => read !== null)) return [];
     const values = rows.map((row) => readers.map((read) => read(row))).filter((row) => row.every((value) => value !== null));
     return [{ columns: parts.map(({ column }) => column as string), values }];
   });

@@ -2,7 +2,7 @@
  * If a statement with several rows meets a duplicate key, MySQL 9 leaves the earlier rows out of a full-text index. Rows are too many
  * to send one by one, so the index is built again.
  */
-import { quoteTable } from "@skein/mysql";
+import { isUnique, quoteTable } from "@skein/mysql";
 import type { PlaceName } from "../../sync/ddl/core/written-statement.ts";
 import { commentVersion } from "../../sync/ddl/server-defaults.ts";
 import { bytesOf } from "../../target/core/meta-tables.ts";
@@ -16,7 +16,7 @@ const faultySince = 80_100;
 
 /** Call when all rows are written. Those of a new table can collide only on a second unique key, unless it has `otherWriters`. */
 export async function finishFullText(target: Target, place: TargetTablePlace, otherWriters: boolean, signal: AbortSignal): Promise<void> {
-  const keys = place.definition.indexes.filter(({ kind }) => kind === "primary" || kind === "unique");
+  const keys = place.definition.indexes.filter(isUnique);
   const keysMin = place.isNew && !otherWriters ? 2 : 1;
   if (hasFullText(place.definition) && keys.length >= keysMin) await rebuildFullText(target, place.definition, signal);
 }

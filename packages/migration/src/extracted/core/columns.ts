@@ -1,7 +1,6 @@
 /** The columns that a route fills from the names of a source, schema or table. Only the target has them. */
-import { findColumn, type TableDefinition } from "@skein/mysql";
+import { findColumn, isUnique, type TableDefinition } from "@skein/mysql";
 import type { Route } from "../../filter/core/router.ts";
-import { isUnique } from "../../shard/core/structure.ts";
 
 /** Holds any name twice, and three of them leave room in a key. */
 const extractedType = { name: "varchar", length: 128, charset: "utf8mb4", collation: "utf8mb4_bin" } as const;
@@ -13,7 +12,7 @@ export function withExtractedColumns(table: TableDefinition, { extracted }: Rout
   return {
     ...table,
     columns: [...table.columns, ...added.map(({ column }) => ({ name: column, type: extractedType, nullable: false, defaultSql: "''" }))],
-    indexes: table.indexes.map((index) => (isUnique(index.kind) ? { ...index, parts: [...index.parts, ...parts] } : index)),
+    indexes: table.indexes.map((index) => (isUnique(index) ? { ...index, parts: [...index.parts, ...parts] } : index)),
   };
 }
 

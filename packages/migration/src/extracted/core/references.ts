@@ -1,7 +1,6 @@
 /** Where a merged parent's key has extracted columns, a foreign key without them would cascade into the rows of every shard. */
-import { type AlterTable, type ForeignKeyDefinition, findColumn, sameName, type TableDefinition } from "@skein/mysql";
+import { type AlterTable, type ForeignKeyDefinition, findColumn, isUnique, sameName, type TableDefinition } from "@skein/mysql";
 import type { Route } from "../../filter/core/router.ts";
-import { isUnique } from "../../shard/core/structure.ts";
 
 /** A foreign key of the source, with the columns that it needs in the target. */
 export interface ExtractedReference extends Pick<ForeignKeyDefinition, "columns" | "referencedColumns"> {
@@ -22,7 +21,8 @@ export function extractedReference(
         sameName(column, name) && routes.parent.extracted.some((each) => each.column === column && each.value === value),
     );
   const referencedColumns = parent.indexes
-    .flatMap(({ kind, parts }) => (isUnique(kind) ? [parts.map(({ column }) => column ?? "")] : []))
+    .filter(isUnique)
+    .map(({ parts }) => parts.map(({ column }) => column ?? ""))
     .find(
       (names) =>
         names.some(isShared) &&

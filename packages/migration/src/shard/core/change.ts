@@ -1,5 +1,5 @@
 /** What one clause of an ALTER TABLE means for the table that shards are merged into. */
-import type { AlterChange, ColumnDefinition, DdlStatement } from "@skein/mysql";
+import { type AlterChange, type ColumnDefinition, type DdlStatement, isUnique } from "@skein/mysql";
 import { getsNullDocument } from "../../sync/ddl/core/alter-for-mariadb.ts";
 import {
   columnOf,
@@ -9,7 +9,6 @@ import {
   indexOf,
   isSameColumn,
   isSameIndex,
-  isUnique,
   nameOf,
   padsOtherwise,
   readsClock,
@@ -171,9 +170,9 @@ function modified(name: string, before: Structure, after: Structure): Effect {
 function indexEffect(kind: "addIndex" | "dropIndex", withIt: Structure, withoutIt: Structure): Effect {
   const index = withIt.indexes.find((each) => !isSameIndex(each, indexOf(withoutIt, nameOf(each))));
   if (index === undefined) return { kind: "none" };
-  return isUnique(index.kind) ? together("other") : { kind, name: nameOf(index) };
+  return isUnique(index) ? together("other") : { kind, name: nameOf(index) };
 }
 
 function isInUniqueKey({ indexes }: Structure, name: string): boolean {
-  return indexes.some(({ kind, parts }) => isUnique(kind) && parts.some(({ column }) => column?.toLowerCase() === name));
+  return indexes.filter(isUnique).some(({ parts }) => parts.some(({ column }) => column?.toLowerCase() === name));
 }

@@ -2,7 +2,7 @@
  * Optimistic mode keeps the target wide enough for all shards, so that none has to wait: it has every column and plain index that some
  * shard has, each column with the widest type. The first shard to add something runs the statement, and so does the last to drop it.
  */
-import type { ColumnDefinition } from "@skein/mysql";
+import { type ColumnDefinition, isUnique } from "@skein/mysql";
 import { dmErrors } from "../../errors.ts";
 import type { Change } from "./change.ts";
 import { type AlterRequest, activeMembers, type Group, isShard, lockId, type Member, type Rules, type Step, shardName } from "./group.ts";
@@ -14,7 +14,6 @@ import {
   indexOf,
   isSameColumn,
   isSameIndex,
-  isUnique,
   nameOf,
   type Structure,
   typeText,
@@ -102,7 +101,7 @@ function addIndex({ group: { lastRun }, others, after }: Asking, name: string, i
   const ran = lastRun && indexOf(lastRun, name);
   if (theirs === undefined || (isMissing && ran === undefined)) return "run";
   const there = ran ?? theirs;
-  return isUnique(there.kind) || isSameIndex(there, indexOf(after, name)) ? "skip" : "replace";
+  return isUnique(there) || isSameIndex(there, indexOf(after, name)) ? "skip" : "replace";
 }
 
 function widenColumn({ group: { lastRun }, member, others, after }: Asking, column: ColumnDefinition, isMissing: boolean): Outcome {

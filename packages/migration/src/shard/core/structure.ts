@@ -4,6 +4,7 @@ import {
   type IndexDefinition,
   type IndexPart,
   isSameExpression,
+  isUnique,
   type TableDefinition,
   typeFacts,
 } from "@skein/mysql";
@@ -43,10 +44,8 @@ export function isSameIndex(one: IndexDefinition, other: IndexDefinition | undef
 /** Whether a primary or unique key identifies each row. */
 export function hasKey(structure: Structure): boolean {
   const isRequired = (name: string | null) => name !== null && columnOf(structure, name.toLowerCase())?.nullable === false;
-  return structure.indexes.some(({ kind, parts }) => isUnique(kind) && parts.every(({ column }) => isRequired(column)));
+  return structure.indexes.filter(isUnique).some(({ parts }) => parts.every(({ column }) => isRequired(column)));
 }
-
-export const isUnique = (kind: string): boolean => kind === "primary" || kind === "unique";
 
 /** Each by what makes two rows equal. A key also changes when one of its columns is dropped or gets another collation. */
 export function uniqueKeys(table: Structure): string[] {
@@ -54,7 +53,7 @@ export function uniqueKeys(table: Structure): string[] {
     const { type, generated } = columnOf(table, column?.toLowerCase() ?? "") ?? {};
     return [column?.toLowerCase(), prefixLength, type?.collation, generated?.expression ?? expression];
   };
-  return table.indexes.filter(({ kind }) => isUnique(kind)).map(({ parts }) => JSON.stringify(parts.map(partOf)));
+  return table.indexes.filter(isUnique).map(({ parts }) => JSON.stringify(parts.map(partOf)));
 }
 
 const signatures = new WeakMap<Structure, string>();

@@ -16,6 +16,7 @@ import {
   isRowStart,
   isSameCondition,
   isSameExpression,
+  isUnique,
   mapCharset,
   mapCollation,
   quoteTable,
@@ -79,11 +80,7 @@ export function definitionDifferences(source: TableDefinition, target: TableDefi
 /** Where the target's keys need extracted columns, the shards' ids repeat. A cascade by the id alone then hits the rows of all shards. */
 export function crossShardCascades(source: TableDefinition, target: TableDefinition, router: Router): string[] {
   const extractedOf = (schema: string, table: string) => router.route(schema, table).extracted.map(({ column }) => column.toLowerCase());
-  const keyed = new Set(
-    target.indexes
-      .flatMap(({ kind, parts }) => (kind === "primary" || kind === "unique" ? parts : []))
-      .map(({ column }) => column?.toLowerCase()),
-  );
+  const keyed = new Set(target.indexes.filter(isUnique).flatMap(({ parts }) => parts.map(({ column }) => column?.toLowerCase())));
   return source.foreignKeys.flatMap((key) => {
     const needed = extractedOf(key.referencedSchema ?? source.schema, key.referencedTable).filter((column) => keyed.has(column));
     const isUnchanged = target.foreignKeys.some((other) => keyLabel(other) === keyLabel(key));

@@ -8,6 +8,7 @@ import {
   type DdlDialect,
   type IndexDefinition,
   isNoPad,
+  isUnique,
   mapCollation,
   type ServerFlavor,
   type TableDefinition,
@@ -16,8 +17,6 @@ import {
 import { computed, inputsOf, isReproducible } from "../../check/core/dependencies.ts";
 
 type Part = IndexDefinition["parts"][number];
-
-const isUnique = ({ kind }: IndexDefinition) => kind === "primary" || kind === "unique";
 
 interface Servers {
   readonly source: ServerFlavor;

@@ -5,7 +5,7 @@
  *   DB_ROW_HASH_n        of each unique key that is kept as a hash (on a TEXT, or longer than an index can be): a bigint,
  *                        which from MariaDB 11 on the images of updated and deleted rows leave out
  */
-import type { TableDefinition } from "../../core/table.ts";
+import { isUnique, type TableDefinition } from "../../core/table.ts";
 import { columnType, type MappedColumn, type TableMap } from "./table-map.ts";
 
 /** The number of logged columns beyond the definition's; null if the two structures do not match. */
@@ -14,7 +14,7 @@ export function hiddenColumnCount({ columns }: TableMap, definition: TableDefini
   if (columns.length < definition.columns.length) return null;
   const times = hasHiddenPeriod(definition) ? 2 : 0;
   const hashes = hidden.slice(times);
-  const hashesMax = definition.indexes.filter(({ kind }) => kind === "unique" || kind === "primary").length;
+  const hashesMax = definition.indexes.filter(isUnique).length;
   const isKnown = hidden.length >= times && hidden.slice(0, times).every(isTime) && hashes.every(isHash) && hashes.length <= hashesMax;
   return isKnown ? hidden.length : null;
 }

@@ -1,5 +1,5 @@
 /** The names under which event filters know a statement. */
-import type { ColumnDefinition, TableDefinition } from "../../core/table.ts";
+import { type ColumnDefinition, isUnique, type TableDefinition } from "../../core/table.ts";
 import { isBytesType, isStringType, type TypeName } from "../../core/type-facts.ts";
 import { isSameExpression } from "../../query/core/same-expression.ts";
 import type { AlterChange, ColumnSpec, DdlStatement, Position, TypeSpec } from "./ast.ts";
@@ -154,7 +154,7 @@ function changeEventTypes(change: AlterChange, before: TableDefinition | undefin
 
 /** Under IGNORE, these delete the rows that do not fit. */
 function constrains(change: AlterChange): boolean {
-  if (change.kind === "addIndex") return change.index.kind === "primary" || change.index.kind === "unique";
+  if (change.kind === "addIndex") return isUnique(change.index);
   if (change.kind === "addColumn") return change.column.keys !== undefined || change.column.checks !== undefined;
   return change.kind === "partitionBy";
 }

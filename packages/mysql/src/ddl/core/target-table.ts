@@ -1,6 +1,6 @@
 /** Builds the CREATE TABLE that reproduces a tracked table in a target of any family. */
 import { quoteTable } from "../../core/quote.ts";
-import type { ColumnDefinition, IndexDefinition, TableDefinition } from "../../core/table.ts";
+import { type ColumnDefinition, type IndexDefinition, isUnique, type TableDefinition } from "../../core/table.ts";
 import { isLargeType, typeFacts } from "../../core/type-facts.ts";
 import { columnsIn } from "./alter-table.ts";
 import type { CheckSpec, ColumnSpec, CreateTable, IndexSpec, PeriodSpec, TableOption, TypeSpec } from "./ast.ts";
@@ -190,7 +190,7 @@ function forTarget(statement: CreateTable, table: TableDefinition, dialect: DdlD
       const column = table.columns.find((one) => one.name === part.column);
       const needsPrefix = column !== undefined && isLargeType(column.type.name) && part.prefixLength === undefined;
       // MariaDB makes a hash of it; TiDB has nothing that would keep such values unique.
-      if (needsPrefix && (index.kind === "unique" || index.kind === "primary"))
+      if (needsPrefix && isUnique(index))
         refuse(`the unique key ${index.name ?? "PRIMARY"} on the whole of ${column.name} (${column.type.name})`);
     }
     return index.using === "hash" && dialect === "tidb" ? { ...index, using: "btree" as const } : index;

@@ -1,9 +1,8 @@
 /** Warnings for a statement that a filter ignores, where later changes then do something else in the target. */
-import { type DdlStatement, type QueryEvent, quoteIdentifier, quoteTable, statementRenames, statementTables } from "@skein/mysql";
+import { type DdlStatement, isUnique, type QueryEvent, quoteIdentifier, quoteTable, statementRenames, statementTables } from "@skein/mysql";
 import { dmErrors } from "../../../errors.ts";
 import { hasRows } from "../../../live/servers.ts";
 import { retiredBy } from "../../../shard/core/change.ts";
-import { isUnique } from "../../../shard/core/structure.ts";
 import { bytesOf } from "../../../target/core/meta-tables.ts";
 import { isCascading } from "../../rows/core/foreign-key-roles.ts";
 import { wouldPass } from "../core/judge-statement.ts";
@@ -24,7 +23,7 @@ export async function warnOfKeptRows(
     const warn = (gap: string) => definitions.warn(`${table} ${gap}`, () => dmErrors.filterGap([table, gap]));
     if (foreignKeys.some(({ onDelete, onUpdate }) => isCascading([onDelete, onUpdate])))
       warn("a filter has kept its rows, but the target's foreign key still cascades the changes of their parents");
-    if (statement.kind !== "truncateTable" || !indexes.some(({ kind }) => isUnique(kind))) continue;
+    if (statement.kind !== "truncateTable" || !indexes.some(isUnique)) continue;
     await beforeExecute();
     if (await hasRows(target, bytesOf(quoteTable(route.schema, route.table)), signal))
       warn(

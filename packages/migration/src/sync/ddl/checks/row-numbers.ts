@@ -8,6 +8,7 @@ import {
   type DdlDialect,
   type DdlStatement,
   findColumn,
+  isUnique,
   MysqlServerError,
   mapCollation,
   quoteIdentifier,
@@ -50,7 +51,7 @@ function keepsNumbers(statement: DdlStatement | undefined, { columns }: TableDef
 
 /** The other family has only a similar collation or type for a key, or hashes it into other partitions. */
 function sortsDifferently({ indexes, columns, partitioning = "" }: TableDefinition, dialect: DdlDialect): boolean {
-  const keys = indexes.filter(({ kind }) => kind === "primary" || kind === "unique");
+  const keys = indexes.filter(isUnique);
   const parts = new Set(
     (keys.find(({ kind }) => kind === "primary")?.parts ?? keys.flatMap((key) => key.parts)).map(({ column }) => column),
   );

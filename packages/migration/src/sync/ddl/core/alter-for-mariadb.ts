@@ -5,6 +5,7 @@ import {
   type ColumnSpec,
   type DdlStatement,
   definitionToStatement,
+  isUnique,
   sameName,
   type TableDefinition,
 } from "@skein/mysql";
@@ -78,9 +79,9 @@ function shortenedKeys({ changes }: AlterTable, { after, target }: AlteredTable)
   const droppedAs = (kind: "dropColumn" | "dropIndex" | "dropConstraint") =>
     changes.flatMap((change) => (change.kind === kind ? [change.name.toLowerCase()] : []));
   const [columns, keys] = [droppedAs("dropColumn"), [...droppedAs("dropIndex"), ...droppedAs("dropConstraint")]];
-  return target.indexes.flatMap(({ kind, name, parts }): Change[] => {
+  return target.indexes.filter(isUnique).flatMap(({ name, parts }): Change[] => {
     const losesColumn = parts.some(({ column }) => column !== null && columns.includes(column.toLowerCase()));
-    if ((kind !== "unique" && kind !== "primary") || parts.length === 1 || !losesColumn || keys.includes(name.toLowerCase())) return [];
+    if (parts.length === 1 || !losesColumn || keys.includes(name.toLowerCase())) return [];
     const index = definitionToStatement(after).indexes.find((one) => (one.name ?? "PRIMARY") === name);
     return index === undefined
       ? []

@@ -10,10 +10,11 @@ import {
   familyFacts,
   findColumn,
   isIntegerType,
+  isUnique,
   type TableDefinition,
   typeFacts,
 } from "@skein/mysql";
-import { isUnique, uniqueKeys } from "../../../shard/core/structure.ts";
+import { uniqueKeys } from "../../../shard/core/structure.ts";
 import { nameLiteral } from "../../../target/core/meta-tables.ts";
 import { holdsAllValues } from "../../../target/core/strictness.ts";
 import { isCascading } from "../../rows/core/foreign-key-roles.ts";
@@ -77,7 +78,7 @@ export const addsRule = (change: AlterChange): boolean => effectOf(change) === "
 function effectOf(change: AlterChange): "none" | "rule" | "other" {
   switch (change.kind) {
     case "addIndex":
-      return isUnique(change.index.kind) ? "rule" : "none";
+      return isUnique(change.index) ? "rule" : "none";
     case "addForeignKey":
     case "addCheck":
     case "alterCheck":

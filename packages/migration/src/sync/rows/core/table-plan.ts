@@ -10,6 +10,7 @@ import {
   type IndexDefinition,
   isRowEnd,
   isRowStart,
+  isUnique,
   quoteTable,
   type Row,
   type TableDefinition,
@@ -216,7 +217,7 @@ export function planTable(
   const uniques = target.indexes.flatMap((index) => {
     // The keys of a MERGE table are unique only within each of its parts.
     if (hasPeriodKey || isUnion) return [];
-    if (index.kind !== "primary" && index.kind !== "unique") return [];
+    if (!isUnique(index)) return [];
     const parts = index.parts.map((part) => (part.column === null ? undefined : position.get(part.column.toLowerCase())));
     return [{ index, parts }];
   });
