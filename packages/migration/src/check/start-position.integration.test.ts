@@ -1,3 +1,4 @@
+import { currentPosition } from "@skein/mysql";
 import { startMariadb, startMysql } from "@skein/servers";
 import { expect, test } from "vitest";
 import { endOfLog } from "../relay/source-log.ts";
@@ -39,4 +40,23 @@ test("a start time among changes that the source got from a primary is warned of
   };
   expect(await problems(2_100_000_000)).toEqual([]);
   expect(await problems(2_100_000_030)).toEqual([{ severity: "warn", short_error: expect.stringContaining("by its lag") }]);
+});
+
+test("a start inside a transaction is warned of, and one inside an event is refused", async () => {
+  await using server = await startMariadb(world);
+  const subtask = testSubtask(server, server);
+  await using connection = await open(world, subtask.from, "upstream", never);
+  await server.sql("CREATE DATABASE a; CREATE TABLE a.t (id INT)");
+  const { file, offset } = await currentPosition(connection);
+  await server.sql("INSERT a.t VALUES (1)");
+  const source = await readSource(subtask, connection, never);
+  const severitiesAt = async (binlogPos: number) => {
+    const meta = { binlogName: file, binlogPos, binlogGtid: "" };
+    return (await positionProblems(world, source, { meta, startTime: "" }, never)).map(({ severity }) => severity);
+  };
+  const found: Record<string, string[]> = { within: await severitiesAt(offset + 3) };
+  for (const [, start, type] of (await connection.query(`SHOW BINLOG EVENTS IN '${file}' FROM ${offset}`, never)).rows)
+    found[String(type)] = await severitiesAt(Number(start));
+  expect(found).toEqual({ within: ["fail"], Gtid: [], Annotate_rows: ["warn"], Table_map: ["warn"], Write_rows_v1: ["fail"], Xid: [] });
+  expect(await severitiesAt((await currentPosition(connection)).offset)).toEqual([]);
 });

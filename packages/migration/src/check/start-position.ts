@@ -15,6 +15,9 @@ const startTimeMsMax = 5 * 60_000;
 const primarysTimes =
   "the source has logged changes of another server, with that server's times: if the target's rows were taken from this replica, start earlier by its lag at that time, or use `meta`";
 
+const insideTransaction =
+  "binlog-pos is inside a transaction: its earlier changes are left out, and the task may stop with 36069; use the position of the GTID event before it, which SHOW BINLOG EVENTS lists";
+
 export async function positionProblems(
   world: World,
   { subtask, connection }: Source,
@@ -40,7 +43,12 @@ export async function positionProblems(
       retryCountMax: 0,
       signal: limit.signal,
     });
-    for await (const _events of stream) break;
+    for await (const events of stream) {
+      // With GTIDs, replication goes back to the start of the transaction.
+      if (subtask.enableGtid) break;
+      const first = events.find(({ kind }) => kind !== "rotate" && kind !== "format");
+      if (first !== undefined) return first.kind === "tableMap" || first.kind === "rowsQuery" ? warn(insideTransaction) : [];
+    }
     return gtidSet === null ? [] : omittedOrigins(gtidSet, (await endOfLog(connection, limit.signal)).gtidSet);
   } catch (error) {
     signal.throwIfAborted();
