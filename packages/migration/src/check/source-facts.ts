@@ -18,6 +18,7 @@ import { createOnlineTables } from "../filter/core/online-ddl.ts";
 import { createListFilter, createTableFilter, isSystemSchema } from "../filter/core/table-filter.ts";
 import { selectionOf } from "../filter/core/table-selection.ts";
 import { mayRead } from "../live/servers.ts";
+import { tableText } from "../target/core/shown-table.ts";
 import { type Grants, parseGrants } from "./core/grants.ts";
 
 const structuresAtOnce = 32;
@@ -43,6 +44,7 @@ export interface SourceTable {
   /** Null when its structure cannot be read; `problem` says why. */
   readonly definition: TableDefinition | null;
   readonly problem: string;
+  readonly isView?: boolean;
 }
 
 export async function open(world: World, config: DbConfig, scope: "upstream" | "downstream", signal: AbortSignal): Promise<Connection> {
@@ -202,8 +204,9 @@ export async function readTables(
 
 async function readTable(connection: Connection, schema: string, table: string, signal: AbortSignal): Promise<SourceTable> {
   try {
-    const { rows } = await connection.query(`SHOW CREATE TABLE ${quoteTable(schema, table)}`, signal);
-    const definition = parseCreateTable(rows[0]?.[1] ?? "", { schema, flavor: connection.flavor });
+    const text = tableText(await connection.query(`SHOW CREATE TABLE ${quoteTable(schema, table)}`, signal));
+    if (text === null) return { schema, table, definition: null, problem: "it is a view", isView: true };
+    const definition = parseCreateTable(text, { schema, flavor: connection.flavor });
     return { schema, table, definition, problem: "" };
   } catch (error) {
     signal.throwIfAborted();

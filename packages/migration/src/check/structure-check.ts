@@ -130,6 +130,8 @@ export async function structureProblems(
         problems.push({ severity: "fail", short_error: `structure of ${quoteTable(own.schema, own.table)}: ${own.problem}` });
         continue;
       }
+      if (subtask.mode !== "dump" && existing[index]?.isView === true)
+        problems.push({ severity: isFresh ? "fail" : "warn", short_error: dmErrors.viewInTheWay([quoteTable(schema, table)]).message });
       const there = existing[index]?.definition ?? null;
       const remote = subtask.mode === "dump" ? null : await remoteRowsError(target, own.definition, there, signal);
       if (remote !== null) problems.push({ severity: "fail", short_error: remote.message });

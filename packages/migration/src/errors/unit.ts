@@ -424,6 +424,12 @@ export const unitErrors = {
     "No rows are missing. Please compare `SHOW DATABASES` and `SHOW CREATE DATABASE` on both servers, then use `validation clear-warnings`.",
     { level: "medium", scope: "upstream" },
   ),
+  viewInTheWay: syncUnit(
+    36207,
+    (table: string) => `the target has a view named ${table}, where a table of the source is to go`,
+    "Please drop or rename the view in the target, or route the table to another name. Then start or resume the task.",
+    { scope: "downstream" },
+  ),
   valueChanged: syncUnit(
     36104,
     (column: string, value: string) => `column ${column} of the target would change the value ${value}`,

@@ -12,6 +12,7 @@ import {
   mapCollation,
   parseCreateTable,
   quoteIdentifier,
+  quoteTable,
   quoteText,
   type ServerFlavor,
   type TableDefinition,
@@ -26,7 +27,7 @@ import { withTargetFolders } from "../../sync/ddl/core/written-statement.ts";
 import { commentVersion } from "../../sync/ddl/server-defaults.ts";
 import { outdatesPlans } from "../../sync/rows/core/outdates-plans.ts";
 import { bytesOf, textLiteral, textOf } from "../../target/core/meta-tables.ts";
-import { shownTable } from "../../target/core/shown-table.ts";
+import { shownTable, tableText } from "../../target/core/shown-table.ts";
 import { getsStricterKey, hasStricterKey } from "../../target/core/stricter-keys.ts";
 import { lenientMode, strictMode, takesSameValues } from "../../target/core/strictness.ts";
 import { withFreeCheckNames } from "../../target/free-check-names.ts";
@@ -343,14 +344,16 @@ export async function targetKey(
     : "none";
 }
 
+/** Null if there is none. Throws 36207 if a view has its name. */
 export async function readTargetTable(
   target: Target,
   route: Route,
   signal: AbortSignal,
 ): Promise<Pick<SourceDefinition, "definition" | "create"> | null> {
   try {
-    const { rows } = await target.queryTable(`SHOW CREATE TABLE ${targetName(route)}`, signal);
-    const create = shownTable(rows[0]?.[1] ?? "");
+    const text = tableText(await target.queryTable(`SHOW CREATE TABLE ${targetName(route)}`, signal));
+    if (text === null) throw dmErrors.viewInTheWay([quoteTable(route.schema, route.table)]);
+    const create = shownTable(text);
     return { definition: parseCreateTable(create, { schema: route.schema, flavor: target.flavor }), create };
   } catch (error) {
     if (isMissingTable(error)) return null;

@@ -34,6 +34,7 @@ import {
   warnOfLeftovers,
   warnOfPresentColumns,
 } from "./checks/shared-tables.ts";
+import { refuseViewInTheWay } from "./checks/target-views.ts";
 import type { SessionDefaults } from "./core/ddl-session.ts";
 import { type DdlWay, ddlWay } from "./core/ddl-way.ts";
 import { isIgnored, judgeSequences } from "./core/judge-statement.ts";
@@ -323,6 +324,7 @@ export class DdlHandler {
     const [table] = names;
     const runs = way.kind === "rebuilt" || way.kind === "asWritten";
     if (runs && logged.isLetPass()) await refuseOtherExtracts(this.#options, renamesOf(outline, event.schema), event);
+    if (runs && table !== undefined) await refuseViewInTheWay(this.#options, logged, table, signal);
     if (runs && table !== undefined) await refuseRemoteEngine(this.#options, logged, table, signal);
     if (runs && table !== undefined && !this.#steps.isRepeat) await warnOfLeftovers(this.#options, logged, table, signal);
     if (runs && outline.what === "alter table" && table !== undefined) {
