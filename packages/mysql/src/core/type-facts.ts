@@ -25,6 +25,8 @@ export interface TypeFacts {
   readonly family: TypeFamily;
   /** Within a family a type holds all that one of a lower or the same rank holds, lengths aside. Types of rank 0 stand alone. */
   readonly rank: number;
+  /** Values are filled up to the column's length: with spaces, which a reader does not get back, or with zeros, which it does. */
+  readonly padding?: "spaces" | "zeros";
   /** Synonyms accepted in statements. */
   readonly synonyms?: readonly string[];
   /** For types whose length is fixed by the type instead of the column. */
@@ -94,13 +96,13 @@ const table = {
   time: { family: "temporal", rank: 0, loggedAs: "time2", hasClock: true, textLength: 10 },
   datetime: { family: "temporal", rank: 0, loggedAs: "datetime2", hasDate: true, hasClock: true, textLength: 19, keyBytesMin: 5 },
   timestamp: { family: "temporal", rank: 0, loggedAs: "timestamp2", hasDate: true, hasClock: true, textLength: 19, keyBytesMin: 4 },
-  char: { family: "text", rank: 0, binaryForm: "binary", synonyms: ["CHARACTER", "NCHAR"] },
+  char: { family: "text", rank: 0, padding: "spaces", binaryForm: "binary", synonyms: ["CHARACTER", "NCHAR"] },
   varchar: { family: "text", rank: 1, binaryForm: "varbinary", synonyms: ["VARCHAR2", "VARCHARACTER", "NVARCHAR"] },
   tinytext: { family: "text", rank: 1, bytesMax: 255, binaryForm: "tinyblob" },
   text: { family: "text", rank: 2, bytesMax: 65_535, binaryForm: "blob" },
   mediumtext: { family: "text", rank: 3, bytesMax: 16_777_215, binaryForm: "mediumblob" },
   longtext: { family: "text", rank: 4, bytesMax: 4_294_967_295, binaryForm: "longblob", synonyms: ["CLOB"] },
-  binary: { family: "fixedBytes", rank: 0 },
+  binary: { family: "fixedBytes", rank: 0, padding: "zeros" },
   varbinary: { family: "bytes", rank: 1, synonyms: ["RAW"] },
   tinyblob: { family: "bytes", rank: 1, bytesMax: 255 },
   blob: { family: "bytes", rank: 2, bytesMax: 65_535 },

@@ -15,7 +15,7 @@ import {
 } from "@skein/mysql";
 import { addIndexes } from "../../copy/core/late-indexes.ts";
 import { hasFullText } from "../../copy/core/row-rules.ts";
-import { holdsAllValues } from "../../target/core/strictness.ts";
+import { holdsAllValues, padsOtherwise } from "../../target/core/strictness.ts";
 import type { CheckProblem } from "./report.ts";
 
 const quoted = (table: { readonly schema: string; readonly name: string }) => `\`${table.schema}\`.\`${table.name}\``;
@@ -201,10 +201,9 @@ export function indexProblems(source: TableDefinition, existing: TableDefinition
 
 const textOf = (value: string | null | undefined) => value ?? "";
 
-/** CHAR drops trailing spaces and BINARY pads with zeros, even if they are long enough. */
 function mayConvert(from: ColumnDefinition, to: ColumnDefinition): boolean {
   if (typeText(from) === typeText(to)) return false;
-  return !holdsAllValues(from.type, to.type) || to.type.name === "binary" || (to.type.name === "char" && from.type.name !== "char");
+  return !holdsAllValues(from.type, to.type) || padsOtherwise(from.type, to.type);
 }
 
 function hasOwnValue(column: ColumnDefinition): boolean {

@@ -1,19 +1,8 @@
 /** What one clause of an ALTER TABLE means for the table that shards are merged into. */
 import { type AlterChange, type ColumnDefinition, type DdlStatement, isUnique } from "@skein/mysql";
 import { getsNullDocument } from "../../sync/ddl/core/alter-for-mariadb.ts";
-import {
-  columnOf,
-  hasIndex,
-  hasKey,
-  holds,
-  indexOf,
-  isSameColumn,
-  isSameIndex,
-  nameOf,
-  padsOtherwise,
-  readsClock,
-  type Structure,
-} from "./structure.ts";
+import { padsOtherwise } from "../../target/core/strictness.ts";
+import { columnOf, hasIndex, hasKey, holds, indexOf, isSameColumn, isSameIndex, nameOf, readsClock, type Structure } from "./structure.ts";
 
 export type Effect =
   /** It concerns only the shard's own storage or counter, or an event filter ignores it. */
@@ -155,7 +144,8 @@ function dropped(name: string, before: Structure): Effect {
 function modified(name: string, before: Structure, after: Structure): Effect {
   const [was, column] = [columnOf(before, name), columnOf(after, name)];
   if (was === undefined || column === undefined) return { kind: "none" };
-  if (!holds(column, was)) return together(holds(was, column) || padsOtherwise(was, column) ? "other" : "type");
+  if (!holds(column, was))
+    return together(holds(was, column) || (was.type.name === column.type.name && padsOtherwise(was.type, column.type)) ? "other" : "type");
   const isPlain =
     was.type.collation === column.type.collation &&
     was.autoIncrement === column.autoIncrement &&

@@ -8,7 +8,7 @@ import {
   type TableDefinition,
   typeFacts,
 } from "@skein/mysql";
-import { holdsAllValues } from "../../target/core/strictness.ts";
+import { holdsAllValues, padsOtherwise } from "../../target/core/strictness.ts";
 
 /** Without its name, so that equal shards share one value. */
 export type Structure = Omit<TableDefinition, "schema" | "name">;
@@ -75,13 +75,9 @@ export function holds(wide: ColumnDefinition, narrow: ColumnDefinition): boolean
     (wide.nullable || !narrow.nullable) &&
     wide.generated?.expression === narrow.generated?.expression &&
     holdsAllValues(narrow.type, wide.type) &&
-    !padsOtherwise(wide, narrow)
+    !padsOtherwise(narrow.type, wide.type)
   );
 }
-
-/** A longer BINARY has room for the values of a shorter one, but appends zeros to them. */
-export const padsOtherwise = ({ type: one }: ColumnDefinition, { type: other }: ColumnDefinition): boolean =>
-  one.name === "binary" && other.name === "binary" && one.length !== other.length;
 
 /** Whether rows that omit the column get the same value. */
 export function fillsAlike(one: ColumnDefinition, other: ColumnDefinition): boolean {

@@ -162,6 +162,12 @@ export function holdsAllValues(own: ColumnType, there: ColumnType): boolean {
   }
 }
 
+/** Whether the padding of `there` changes values of `own` that it has room for: a CHAR drops trailing spaces, a BINARY appends zeros. */
+export function padsOtherwise(own: ColumnType, there: ColumnType): boolean {
+  const { padding } = typeFacts[there.name];
+  return padding !== undefined && (own.name !== there.name || (padding === "zeros" && own.length !== there.length));
+}
+
 /** VARCHAR counts characters, TEXT bytes; another charset may need more of them for the same characters. */
 function takesText(own: ColumnType, there: ColumnType): boolean {
   const charactersMax = own.length ?? bytesMax(own);

@@ -47,8 +47,6 @@ export interface PlanColumn {
     readonly charset: string;
     readonly targetCharset: string;
     readonly collation: string;
-    /** The target's CHAR drops trailing spaces, which the source's type keeps. */
-    readonly dropsBlanks: boolean;
   } | null;
   /** Used to match rows byte for byte in a list; null if only the server can compare the values. */
   readonly image: ColumnImage | null;
@@ -161,7 +159,6 @@ export function planColumn(
             charset: charsetName(own),
             targetCharset: charsetName(target?.type.charset ?? own),
             collation,
-            dropsBlanks: target?.type.name === "char" && source.type.name !== "char",
           },
   };
   if (isShort && source.type.name === "year") return withCentury(column);

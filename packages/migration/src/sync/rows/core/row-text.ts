@@ -50,7 +50,7 @@ export function isValueList({ key, columns, hasStricterKey }: TablePlan): boolea
 function sameBytes(column: PlanColumn, row: Row): ByteString {
   const { comparison, image } = column;
   const value = valueOf(column, row);
-  if (value === null || image === null || comparison === null || comparison.dropsBlanks) return "";
+  if (value === null || image === null || comparison === null) return "";
   return ` AND ${image.sql} = ${image.literal(value)}`;
 }
 

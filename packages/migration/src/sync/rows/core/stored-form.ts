@@ -1,5 +1,6 @@
 /** Some columns store another value than they are given, so a row is only found by what the target has made of it. */
 import { type ColumnType, typeFacts, type Value } from "@skein/mysql";
+import { padsOtherwise } from "../../../target/core/strictness.ts";
 
 const wideSpaces: Readonly<Record<string, string>> = { ucs2: "\0 ", utf16: "\0 ", utf16le: " \0", utf32: "\0\0\0 " };
 
@@ -8,9 +9,10 @@ export function storedForm(own: ColumnType, there: ColumnType): ((value: Value) 
   const { family } = typeFacts[own.name];
   if (family === "decimal" || family === "integer")
     return there.name === "float" ? (value) => (value === null ? null : Math.fround(Number(value))) : null;
-  if (there.name === "binary" && (own.name !== "binary" || own.length !== there.length))
+  if (!padsOtherwise(own, there)) return null;
+  if (typeFacts[there.name].padding === "zeros")
     return (value) => (typeof value === "string" ? value.padEnd(there.length ?? 1, "\0") : value);
-  if (there.name !== "char" || own.name === "char" || (family !== "text" && family !== "bytes")) return null;
+  if (family !== "text" && family !== "bytes") return null;
   const space = wideSpaces[own.charset ?? ""] ?? " ";
   return (value) => (typeof value === "string" ? withoutTrailing(space, value) : value);
 }

@@ -10,7 +10,6 @@ import {
   type IndexDefinition,
   isRowEnd,
   isRowStart,
-  isUnique,
   quoteTable,
   type Row,
   type TableDefinition,
@@ -26,9 +25,9 @@ import { defaultValue } from "../../core/column-defaults.ts";
 import { type ForeignKeyRole, takesPartInCascades } from "./foreign-key-roles.ts";
 import { foldOf, foldPart } from "./key-folds.ts";
 import { type PlanColumn, planColumn, withEveryPartition, withExactJson, withRefusal } from "./plan-column.ts";
+import { rowKeys } from "./row-keys.ts";
 import { keyOf } from "./table-key.ts";
 import { takeWhile } from "./take-while.ts";
-import { tellingColumns } from "./telling-columns.ts";
 
 export interface UniqueKey {
   /** Null if computed by the target from what is not known here, so any change of the row may change it. */
@@ -214,24 +213,10 @@ export function planTable(
   const isSequence = tableKind(target) === "sequence";
   const isUnion = tableKind(target) === "merge";
   const position = new Map(columns.map(({ name }, index) => [name.toLowerCase(), index]));
-  const uniques = target.indexes.flatMap((index) => {
-    // The keys of a MERGE table are unique only within each of its parts.
-    if (hasPeriodKey || isUnion) return [];
-    if (!isUnique(index)) return [];
-    const parts = index.parts.map((part) => (part.column === null ? undefined : position.get(part.column.toLowerCase())));
-    return [{ index, parts }];
-  });
-  const targetKey = uniques.find(
-    ({ index, parts }) =>
-      parts.every((part) => part !== undefined && targetOf[part]?.nullable === false) &&
-      index.parts.every(({ prefixLength }) => prefixLength === undefined),
-  );
   const isStricter = hasStricterKey(source, target, { source: isFromMariadb ? "mariadb" : "mysql", target: dialect });
-  const telling = isStricter && targetKey !== undefined ? tellingColumns(source, targetKey.index, position) : [];
-  const added = (telling ?? []).map((name) => position.get(name));
-  // A key with more columns is unique too.
-  if (targetKey !== undefined && added.length > 0) uniques.push({ ...targetKey, parts: [...targetKey.parts, ...added] });
-  const key = added.length > 0 ? uniques.at(-1) : targetKey;
+  // The keys of a MERGE table are unique only within each of its parts.
+  const usable = hasPeriodKey || isUnion ? { ...target, indexes: [] } : target;
+  const { uniques, key, tellsRowsApart } = rowKeys(source, usable, position, isStricter);
   const keyColumns = key === undefined ? null : (key.parts as number[]);
   const counterIndex = columns.find((_, at) => targetOf[at]?.autoIncrement === true)?.sourceIndex ?? -1;
   // After a rollback to a savepoint, InnoDB may leave a restored row out of a full-text index.
@@ -258,7 +243,7 @@ export function planTable(
     cascadesUpdates: role === "cascadesUpdates",
     mayBeDeletedTwice,
     checkedColumns: hasOwnCascades
-      ? columns.filter(({ comparison }, at) => comparison?.dropsBlanks === false && uniques.some(({ parts }) => parts.includes(at)))
+      ? columns.filter(({ comparison }, at) => comparison !== null && uniques.some(({ parts }) => parts.includes(at)))
       : [],
     ownRowStart: takesPartInCascades(role) ? columns.find((_, at) => targetOf[at] !== undefined && isRowStart(targetOf[at])) : undefined,
     countsRows:
@@ -294,7 +279,7 @@ export function planTable(
     // Only the last state of a sequence counts.
     identity: isSequence
       ? () => 0
-      : keyColumns === null || keepsOrder || telling === null
+      : keyColumns === null || keepsOrder || !tellsRowsApart
         ? null
         : withNumbersApart(source, identityOf(keyColumns.map((part) => columns[part] as PlanColumn))),
     keys: uniques.map(({ parts }) => knownParts(parts)),
