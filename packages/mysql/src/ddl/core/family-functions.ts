@@ -4,7 +4,7 @@ import type { DdlDialect } from "./collations.ts";
 const onlyMysql = `bin_to_uuid is_uuid json_schema_validation_report json_storage_free json_storage_size regexp_like st_latitude
   st_longitude st_swapxy st_transform statement_digest statement_digest_text string_to_vector uuid_to_bin vector_dim vector_to_string`;
 const onlyMariadb = `add_months chr column_create column_exists column_get column_json crc32c json_compact json_detailed json_equals
-  json_exists json_loose json_normalize json_query natural_sort_key nvl nvl2 sformat sys_guid to_char uuid_v4 uuid_v7`;
+  json_exists json_loose json_normalize json_query natural_sort_key nvl2 sformat sys_guid to_char uuid_v4 uuid_v7`;
 const missing: Record<DdlDialect, readonly string[]> = {
   mariadb: onlyMysql.split(/\s+/),
   mysql: onlyMariadb.split(/\s+/),
@@ -40,6 +40,29 @@ export function asCondition(sql: string): string {
 function outermostLevel(code: string): string {
   const level = withCalls(code, (name) => ` ${name} `);
   return level.trim() === "" && code.startsWith("(") ? outermostLevel(code.slice(1, -1).trim()) : level;
+}
+
+const commonCalls = new Map(Object.entries({ nvl: "ifnull", lengthb: "octet_length" }));
+
+/** The type at the end of a CAST, or in the second argument of CONVERT. */
+const castType =
+  /(?<=^|\bas)(\s+|^)(int|integer|varchar|real|double\s+precision|national\s+char|float\s*\(\s*\d+\s*\))(?=\s*(?:\(\s*\d+\s*\)[\w\s]*)?$)/i;
+
+function commonType(written: string): string {
+  const [word = "", digits] = written.toLowerCase().split(/\W+/);
+  if (word === "float") return Number(digits) > 24 ? "double" : "float";
+  return { int: "signed", integer: "signed", varchar: "char", national: "nchar" }[word] ?? "double";
+}
+
+/** Replaces the synonyms that only one family takes by what that family prints for them, which both take. */
+export function withoutSynonyms(sql: string): string {
+  return withCalls(sql, (name, args) => {
+    if (name !== "cast" && name !== "convert") return commonCalls.has(name) ? `${commonCalls.get(name)}(${args.join()})` : undefined;
+    const last = args.at(-1) ?? "";
+    if (args.length !== (name === "cast" ? 1 : 2) || !castType.test(last)) return undefined;
+    const typed = last.replace(castType, (_, gap: string, type: string) => gap + commonType(type));
+    return `${name}(${[...args.slice(0, -1), typed].join()})`;
+  });
 }
 
 /** Calls of MySQL that MariaDB spells in another way. */

@@ -4,7 +4,7 @@ import type { TypeSpec } from "./ast.ts";
 import type { DdlDialect } from "./collations.ts";
 import { unquote } from "./default-value.ts";
 import { ddlErrors } from "./errors.ts";
-import { missingFunction, withMariadbCalls } from "./family-functions.ts";
+import { missingFunction, withMariadbCalls, withoutSynonyms } from "./family-functions.ts";
 import { withPortableNames } from "./portable-names.ts";
 
 /** Literals that need no brackets in MySQL's DEFAULT. */
@@ -39,7 +39,7 @@ export function fittedNow(sql: string, { name, decimals = 0 }: TypeSpec): string
  * and refuses to mix two charsets. It also lacks the operators `->` and `->>`.
  */
 export function expressionSql(written: string, dialect: DdlDialect): string {
-  const sql = withPortableNames(written);
+  const sql = withoutSynonyms(withPortableNames(written));
   if (dialect !== "mariadb") return withKnownFunctions(sql, dialect);
   return withKnownFunctions(withMariadbCalls(sql), dialect)
     .replaceAll(hexWithCharset, asConversion)

@@ -149,6 +149,15 @@ test.each([
   await expectAlike(mariadb, mysql9, { copied: "DO 0", logged: `${table(columns)}; ${alter}` });
 });
 
+test("synonyms in expressions reach the other family", async () => {
+  const computing = (...expressions: string[]): History => ({
+    copied: table("n INT"),
+    logged: `${expressions.map((each, at) => `ALTER TABLE t ADD g${at} TEXT AS (${each});`).join("")} INSERT t (id, n) VALUES (1, 16777217)`,
+  });
+  await expectAlike(mariadb, mysql8, computing("NVL(CAST(n AS INT), 0)", "LENGTHB(CONVERT(n, VARCHAR(9)))"));
+  await expectAlike(mysql8, mariadb, computing("CAST(n AS REAL) - CAST(n AS FLOAT(24))", "CONVERT(n, FLOAT(25)) - 1"));
+});
+
 test("MariaDB gets MySQL's JSON_VALUE() and kana-sensitive collation", () =>
   expectAlike(mysql8, mariadb, {
     copied: table("a JSON, b CHAR(9) AS (JSON_VALUE(a, '$.b')), c TEXT COLLATE utf8mb4_ja_0900_as_cs_ks"),
