@@ -94,6 +94,14 @@ const mariadb: readonly Case[] = [
      CREATE TABLE b LIKE a; INSERT INTO b SELECT * FROM a; CREATE OR REPLACE TABLE b LIKE a`,
   ],
   [
+    "several SET STATEMENT … FOR, of which the last counts",
+    1,
+    `CREATE TABLE a (id INT PRIMARY KEY); INSERT INTO a VALUES (1);
+     SET STATEMENT lock_wait_timeout = 5 FOR SET STATEMENT max_statement_time = 3e1FOR TRUNCATE a; INSERT INTO a VALUES (2);
+     SET STATEMENT auto_increment_increment = 9, auto_increment_offset = 3 FOR SET STATEMENT time_zone = '+08:00', max_statement_time = 9
+       FOR ALTER TABLE a ADD n INT AUTO_INCREMENT UNIQUE, ADD at TIMESTAMP NULL DEFAULT '2020-01-01 10:00:00'`,
+  ],
+  [
     "a check that old rows break, defaults of old TIMESTAMP columns, options that no engine knows",
     3,
     `CREATE TABLE a (n INT); INSERT INTO a VALUES (-5), (20); SET check_constraint_checks = 0; ALTER TABLE a ADD CONSTRAINT grown CHECK (n > 0);

@@ -118,7 +118,8 @@ export const fromMariadb: Record<string, History> = {
   },
   "SET STATEMENT applies to a translated ALTER": {
     copied: oneRow,
-    logged: "SET STATEMENT time_zone = '+08:00' FOR ALTER TABLE t ADD at TIMESTAMP NULL DEFAULT '2020-01-01 10:00:00'",
+    logged: `SET STATEMENT time_zone = '+08:00' FOR ALTER TABLE t ADD at TIMESTAMP NULL DEFAULT '2020-01-01 10:00:00';
+      SET STATEMENT time_zone = '+08:00' FOR SET STATEMENT lock_wait_timeout = 5 FOR ALTER TABLE t ADD other TIMESTAMP NULL DEFAULT '2020-01-01'`,
   },
   "foreign keys that the engine ignores do not cascade": {
     copied: withParent,

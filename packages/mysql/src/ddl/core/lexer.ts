@@ -271,8 +271,7 @@ export function createLexer(text: string, options: SqlDialectOptions): Lexer {
     if (code(offset) === 43 || code(offset) === 45) offset += 1;
     if (!isDigitCode(code(offset))) return false;
     while (isDigitCode(code(offset))) offset += 1;
-    // `1e5x` is a name, unless it contains a sign.
-    if (isNameCode(code(offset))) return false;
+    // The number ends here even before a letter: `1e5x` is `1e5 x`, although `1ex` is a name.
     at = offset;
     return true;
   }

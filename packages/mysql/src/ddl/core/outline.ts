@@ -44,7 +44,7 @@ export interface StatementVariable {
 }
 
 export interface StatementOutline {
-  /** Lower case: `create table`, `create table like`, `alter table`, `drop sequence`, `rename table` …; `insert`, `grant` for others. */
+  /** Lower case: `create table`, `create table like`, `alter table`, `drop sequence`, `rename table` …; `insert`, `set password` for others. */
   readonly what: string;
   readonly names: readonly NameInText[];
   /** CREATE OR REPLACE, IF EXISTS, IF NOT EXISTS. */
@@ -122,13 +122,17 @@ class Outliner {
   }
 
   outline(): StatementOutline {
-    const variables = this.#variables();
+    let variables: StatementVariable[] = [];
+    // Of several prefixes, the server applies only the last.
+    for (let next = this.#variables(); next.length > 0; next = this.#variables()) variables = next;
     const bodyStart = variables.length === 0 ? 0 : (this.#tokens[this.#at]?.start ?? 0);
     const first = this.#afterAnalyze(this.#at);
     const verb = this.#keyword(first);
     const head = ["CREATE", "ALTER", "DROP", "RENAME", "TRUNCATE"].includes(verb) ? this.#object(first) : null;
     const object = head?.object ?? "";
     let what = head === null ? verb.toLowerCase() : `${verb} ${object}`.toLowerCase();
+    const second = this.#keyword(first + 1);
+    if (verb === "SET" && /^(?:STATEMENT|PASSWORD|DEFAULT)$/.test(second)) what += ` ${second.toLowerCase()}`;
     let optionsStart: number | null = null;
     if (head !== null && tableObjects.has(object)) {
       what = what.replace("tables", "table").replace("schema", "database");
@@ -158,7 +162,7 @@ class Outliner {
     return {
       what,
       names: this.#names,
-      orReplace: verb === "CREATE" && this.#keyword(first + 1) === "OR",
+      orReplace: verb === "CREATE" && second === "OR",
       ifExists: this.#ifExists,
       isTemporary: head?.isTemporary ?? false,
       variables,
@@ -188,11 +192,11 @@ class Outliner {
   }
 
   #variables(): StatementVariable[] {
-    if (this.#keyword(0) !== "SET" || this.#keyword(1) !== "STATEMENT") return [];
+    if (this.#keyword(this.#at) !== "SET" || this.#keyword(this.#at + 1) !== "STATEMENT") return [];
     const variables: StatementVariable[] = [];
-    let from = 2;
+    let from = this.#at + 2;
     let depth = 0;
-    for (let at = 2; at < this.#tokens.length; at++) {
+    for (let at = from; at < this.#tokens.length; at++) {
       const keyword = this.#keyword(at);
       if (keyword === "(") depth++;
       else if (keyword === ")") depth--;

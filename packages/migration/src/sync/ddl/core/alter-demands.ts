@@ -19,7 +19,7 @@ export function withoutDemands(sql: string, dialect: { readonly flavor: ServerFl
   for (const [at, { kind, keyword, text, start, end }] of tokens.entries()) {
     if (keyword === "(") depth++;
     else if (keyword === ")") depth--;
-    else if (keyword === "FOR" && depth === 0) isInPrefix = false;
+    else if (keyword === "FOR" && depth === 0) isInPrefix = keywordAt(at + 1) === "SET";
     const before = keywordAt(at - (keywordAt(at - 1) === "=" ? 2 : 1));
     // `CHANGE algorithm instant INT` renames a column.
     const endsClause = /^(?:|,|;|LOCK|ALGORITHM|PARTITION|REMOVE)$/.test(keywordAt(at + 1));

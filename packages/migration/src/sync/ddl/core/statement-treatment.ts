@@ -85,9 +85,10 @@ const ignored: Readonly<Record<string, string>> = {
 /** SELECT and DO are logged only for stored functions that change rows. */
 const rowStatements = new Set(["insert", "update", "delete", "replace", "load", "with", "select", "do"]);
 
-export function treatmentOf({ what, isTemporary }: Pick<StatementOutline, "what" | "isTemporary">): Treatment {
+export function treatmentOf({ what, isTemporary, names }: StatementOutline): Treatment {
   if (isTemporary) return { kind: "ignore", why: "temporary tables are private to their session" };
-  if (followed.has(what)) return { kind: "follow" };
+  // Without a name it was misread, and the filter would judge it by the session's schema.
+  if (followed.has(what)) return { kind: names.length > 0 || what === "alter database" ? "follow" : "unknown" };
   if (rowStatements.has(what)) return { kind: "refuse" };
   const why = ignored[what] ?? ignored[what.replace(/^(?:create|alter|drop|rename) /, "")];
   return why === undefined ? { kind: "unknown" } : { kind: "ignore", why };

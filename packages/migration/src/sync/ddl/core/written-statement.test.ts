@@ -173,6 +173,10 @@ test.each([
   ["set statement max_statement_time = 9 for analyze format = json delete from t", "refuse"],
   ["insert into t values (1)", "refuse"],
   ["create sequence s", "follow"],
+  ["set statement a = 1 for set statement b = 1e1for delete from t", "refuse"],
+  ["set statement a = 1 truncate t", "unknown"],
+  ['truncate "d"."t"', "unknown"],
+  ["alter database charset latin1", "follow"],
   ["frobnicate t", "unknown"],
 ])("%s: %s", (sql, kind) => {
   expect(treatmentOf(outlined(sql)).kind).toBe(kind);
