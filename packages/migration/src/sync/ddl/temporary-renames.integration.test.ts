@@ -1,7 +1,7 @@
 import { startMariadb } from "@skein/servers";
 import { expect, test } from "vitest";
-import { check } from "../testing/history.ts";
-import { world } from "../testing/running-unit.ts";
+import { catchUp, check, prepare } from "../testing/history.ts";
+import { expectEqual, world } from "../testing/running-unit.ts";
 
 test.each([
   "RENAME TABLE w TO w2, t TO w; CREATE VIEW t AS SELECT * FROM w; INSERT t VALUES (2)",
@@ -25,6 +25,7 @@ test.each([
   `RENAME TABLE t TO old; ${hidden}; INSERT old VALUES (2); RENAME TABLE old TO older`,
   "RENAME TABLE t TO old; DROP TABLE IF EXISTS old",
   `${hidden}; DROP TABLE IF EXISTS t`,
+  `${hidden}; DROP TABLE t, u; CREATE TABLE t SELECT 5 id`,
   `${hidden}; RENAME TABLE scratch TO other`,
   `${hidden}; CREATE OR REPLACE TABLE t SELECT 5 id`,
   `RENAME TABLE t TO old; ${hidden}; CREATE TABLE t SELECT 5 id`,
@@ -34,4 +35,15 @@ test.each([
   await using source = await startMariadb(world);
   await using target = await startMariadb(world);
   await check(source, target, { copied: "CREATE TABLE t (id INT PRIMARY KEY); INSERT t VALUES (1); CREATE TABLE u SELECT 1 id", logged });
+});
+
+test("a DROP that fails for a renamed table does not make its rename a temporary one's", async () => {
+  await using source = await startMariadb(world);
+  await using target = await startMariadb(world);
+  const copied = "CREATE TABLE t SELECT 1 id; CREATE TABLE u SELECT 2 id";
+  const config = await prepare(source, target, { copied, logged: "RENAME TABLE t TO old" });
+  await expect(source.sql("DROP TABLE d.t, d.u")).rejects.toThrow("Unknown table");
+  await source.sql("CREATE TABLE d.t SELECT 3 id");
+  await catchUp(config);
+  expect(await expectEqual(source, target, "d")).toBe(2);
 });

@@ -96,7 +96,9 @@ export class RenameEvidence {
     }
     // MariaDB logs CREATE TABLE IF NOT EXISTS only if it created the table, but always logs DROP TABLE IF EXISTS.
     const isCreate = /^create (?:table|sequence)/.test(outline.what);
-    const saysNothing = outline.orReplace || (outline.ifExists && !isCreate);
+    // A DROP of several tables that finds only one of them is logged with all names.
+    const mayNameMissing = outline.what.startsWith("drop ") && outline.names.length > 1;
+    const saysNothing = outline.orReplace || (outline.ifExists && !isCreate) || mayNameMissing;
     for (const each of outline.names) {
       if (each.role !== "subject" && each.role !== "newName") continue;
       const key = keyOf(schemaOfName(each, outline, defaultSchema), each.name);
