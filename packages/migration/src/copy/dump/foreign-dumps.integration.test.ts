@@ -64,6 +64,10 @@ describe.each([
   const loadTable = (columns: string, inserts: string) =>
     load({ "d.f-schema.sql": `CREATE TABLE f (\n  ${columns}\n);`, "d.f.sql": inserts });
 
+  test.each(["SET STATEMENT max_statement_time=0 FOR", "/*!40101 SET NAMES binary*/\n"])("lose no rows that follow %j", async (lead) => {
+    await expect(loadTable("id INT", `${lead} INSERT INTO f VALUES (1);`)).rejects.toMatchObject({ code: 34019 });
+  });
+
   test.each([
     ["id INT, b DATETIME DEFAULT NOW(), g INT AS (id + 1)", "INSERT INTO f (ID, b) VALUES (1, NULL); INSERT INTO f (ID) VALUES (2);"],
     ["id INT, b INT INVISIBLE", "INSERT INTO f VALUES (1);"],

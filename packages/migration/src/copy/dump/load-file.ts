@@ -143,13 +143,13 @@ export async function loadFile(load: FileLoad, file: DataFile, table: LoadedTabl
   await commit(file.sizeBytes);
 }
 
+const setting =
+  /^(?:\/\*!\d*\s*)?(?:SET|ALTER\s+TABLE\s+\S+\s+(?:DIS|EN)ABLE\s+KEYS|LOCK\s+TABLES|UNLOCK\s+TABLES|START\s+TRANSACTION|BEGIN|COMMIT)\b/i;
+/** After SET STATEMENT … FOR, or after a setting that lacks its `;`. */
+const change = /\s(?:INSERT|REPLACE|UPDATE|DELETE|LOAD)\s/i;
+
 /** The dump tool's session settings are ignored; the loader uses its own. */
 function isHarmless(statement: string): boolean {
   const bare = statement.replaceAll(/\/\*(?!!)[^]*?\*\//g, "").trim();
-  return (
-    bare === "" ||
-    /^(?:\/\*!\d*\s*)?(?:SET|ALTER\s+TABLE\s+\S+\s+(?:DIS|EN)ABLE\s+KEYS|LOCK\s+TABLES|UNLOCK\s+TABLES|START\s+TRANSACTION|BEGIN|COMMIT)\b/i.test(
-      bare,
-    )
-  );
+  return bare === "" || (setting.test(bare) && !change.test(bare.replaceAll(/`[^`]*`/g, "")));
 }
