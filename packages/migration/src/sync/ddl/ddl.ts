@@ -353,6 +353,9 @@ export class DdlHandler {
       }
       case "rebuilt":
         log.debug("rewriting a statement", { why: way.why, sql });
+        // The target gets no sequence, but loses the table that it replaces.
+        if (outline.what === "create sequence" && outline.orReplace)
+          return await this.#rebuilt.run([{ kind: "dropTables", tables: names, ifExists: true }], event, signal);
         if (logged.isLetPass()) {
           const dialect = { flavor: this.#options.flavor, sqlMode };
           refuseRewrite(sql, modeDifference(event.sql, dialect) ?? encodingDifference(event, dialect));

@@ -116,6 +116,10 @@ export const fromMariadb: Record<string, History> = {
     logged: "ALTER TABLE t ADD n INT AUTO_INCREMENT UNIQUE",
     stopsWith: 36061,
   },
+  "a sequence replaces a table": {
+    copied: `${oneRow}; CREATE TABLE s SELECT 1 id`,
+    logged: "CREATE OR REPLACE SEQUENCE s; CREATE OR REPLACE SEQUENCE s; DROP SEQUENCE s",
+  },
   "SET STATEMENT applies to a translated ALTER": {
     copied: oneRow,
     logged: `SET STATEMENT time_zone = '+08:00' FOR ALTER TABLE t ADD at TIMESTAMP NULL DEFAULT '2020-01-01 10:00:00';
