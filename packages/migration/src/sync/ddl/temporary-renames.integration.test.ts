@@ -47,3 +47,17 @@ test("a DROP that fails for a renamed table does not make its rename a temporary
   await catchUp(config);
   expect(await expectEqual(source, target, "d")).toBe(2);
 });
+
+test.each([
+  "CREATE OR REPLACE DATABASE e",
+  `CREATE TABLE e.p (id INT NOT NULL) PARTITION BY RANGE (id) (PARTITION p0 VALUES LESS THAN (0));
+   ALTER TABLE e.p CONVERT TABLE e.t TO PARTITION p1 VALUES LESS THAN (9)`,
+])("a view that takes the new name says nothing once the table has gone by %s", async (removal) => {
+  await using source = await startMariadb(world);
+  await using target = await startMariadb(world);
+  await check(source, target, {
+    copied: "CREATE TABLE t SELECT 1 id; CREATE TABLE u SELECT 2 id",
+    logged: `CREATE DATABASE e; RENAME TABLE t TO e.t; ${removal}; CREATE VIEW e.t AS SELECT 1`,
+  });
+  expect(await target.sql("SHOW TABLES FROM d")).toEqual([{ Tables_in_d: "u" }]);
+});

@@ -156,6 +156,11 @@ export const withinMariadb: Record<string, History> = {
     logged: `SET binlog_format = MIXED; CREATE TEMPORARY TABLE t (k INT, a INT); TRUNCATE t; ALTER TABLE t DROP a; CREATE INDEX i ON t (k);
       ALTER TABLE t RENAME u; TRUNCATE u; DROP TABLE u; TRUNCATE u`,
   },
+  "a temporary table takes the name of a real one by RENAME TABLE, and is emptied": {
+    copied: `${twoRows}; CREATE TABLE u SELECT * FROM t; CREATE TABLE v SELECT * FROM t`,
+    logged: `SET binlog_format = MIXED; CREATE TEMPORARY TABLE stage (k INT); RENAME TABLE stage TO t; TRUNCATE t;
+      RENAME TABLE v TO w, t TO x, x TO u; TRUNCATE u; TRUNCATE w`,
+  },
   "an invalid ENUM value is not the member 0": {
     copied: "CREATE TABLE t (id INT, e ENUM('', '0'), PRIMARY KEY (id, e)); CREATE TABLE k (e ENUM('', '0'))",
     logged: "SET sql_mode = ''; INSERT INTO t VALUES (1, 'bad'), (1, '0'); INSERT INTO k VALUES ('bad'), ('0')",

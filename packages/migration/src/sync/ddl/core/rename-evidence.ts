@@ -89,7 +89,7 @@ export class RenameEvidence {
   /** Null if it is inconclusive. */
   ofStatement(outline: StatementOutline, defaultSchema: string): RenameKind | null {
     if (outline.isTemporary) return null;
-    if (outline.what === "drop database") {
+    if (outline.what === "drop database" || (outline.what === "create database" && outline.orReplace)) {
       for (const place of [this.#rename.from, this.#rename.to])
         if (place.schema === outline.names[0]?.schema) this.#telling.delete(keyOfPlace(place));
       return this.#kindIfUntold();
@@ -100,9 +100,10 @@ export class RenameEvidence {
     const mayNameMissing = outline.what.startsWith("drop ") && outline.names.length > 1;
     const saysNothing = outline.orReplace || (outline.ifExists && !isCreate) || mayNameMissing;
     for (const each of outline.names) {
-      if (each.role !== "subject" && each.role !== "newName") continue;
+      if (each.role !== "subject" && each.role !== "newName" && each.role !== "exchanged") continue;
       const key = keyOf(schemaOfName(each, outline, defaultSchema), each.name);
-      const kind = saysNothing ? null : this.#tell(key, each.role === "subject" && !isCreate);
+      // A table may become a partition, or be made of one.
+      const kind = saysNothing || each.role === "exchanged" ? null : this.#tell(key, each.role === "subject" && !isCreate);
       // A later rename may concern a temporary table itself. Only one that takes the old name is trusted, as in a swap.
       const isProof = outline.what !== "rename table" || (kind === "real" && each.role === "newName");
       if (kind !== null && isProof) return kind;
