@@ -519,7 +519,8 @@ class Syncer implements SyncUnit {
     const { pace } = this.#options;
     const sharesSchemas = async () => shards !== null && (await subtasks?.())?.length !== 1;
     const names = { foldName, router, formerCollations: config.formerCollations };
-    const replication = { ...names, tracked, target, filter, tables, filterRisks, hasApplied, sharesSchemas };
+    const mayKeep = (schema: string, table: string) => shards !== null || eventFilter.hasRulesFor(schema, table);
+    const replication = { ...names, tracked, target, filter, tables, filterRisks, hasApplied, sharesSchemas, mayKeep };
     const watched = { world, log, config, subtasks, warnings, target, router, filterEffects, tables, hasApplied, pace, mayHaveKeptRows };
     const rowGuard =
       altered === null

@@ -72,6 +72,18 @@ test("what was known of a table ends with its schema", async () => {
   }
 });
 
+test("a table that only the source has lost is a warning, unless a filter may keep it", async () => {
+  const logged = "RENAME TABLE t TO u; SET sql_log_bin = 0; DROP TABLE u";
+  const history = { copied: "CREATE TABLE t (a INT)", logged };
+  expect(await doubtsOf(await prepare(source, target, history))).toMatchObject([
+    { code: 26107, detail: expect.stringMatching(/`d`.`u`.*the target still has the table/) },
+  ]);
+  const config = await prepare(source, target, { ...history, logged: "DROP TABLE t" });
+  const filters = [{ schemaPattern: "d", tablePattern: "", events: ["drop table"], sqlPatterns: [], action: "Ignore" as const }];
+  expect((await doubtsOf({ ...config, filters })).map(({ code }) => code)).not.toContain(26107);
+  expect(await target.sql("SHOW TABLES FROM d")).toHaveLength(1);
+});
+
 test("a trigger that the target gets while the task runs is a warning", async () => {
   const config = await prepare(source, target, { copied: "CREATE TABLE `tä` (a INT PRIMARY KEY)", logged: "DO 0" });
   const running = start(config);

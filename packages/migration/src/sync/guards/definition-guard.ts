@@ -29,6 +29,7 @@ import { listTables, logsCascades } from "../../copy/source/source.ts";
 import { dmErrors, isServerFault } from "../../errors.ts";
 import type { TableFilter } from "../../filter/core/table-filter.ts";
 import { mayRead } from "../../live/servers.ts";
+import { tableName } from "../../shard/core/group.ts";
 import { bytesOf, textOf } from "../../target/core/meta-tables.ts";
 import { readForeignKeys } from "../../target/foreign-keys.ts";
 import type { Target } from "../../target/target.ts";
@@ -51,10 +52,14 @@ export interface Replication extends TargetNames {
   /** The structure that rows are read with now. Null if none is known yet, or if shards wait. */
   readonly tracked: (schema: string, table: string) => TableDefinition | null;
   readonly filterRisks: FilterRisks;
+  /** The target may be meant to keep the table when the source drops or renames it. */
+  readonly mayKeep: (schema: string, table: string) => boolean;
   readonly hasApplied: (position: Position) => boolean;
 }
 
 type Endpoints = Readonly<Record<"source" | "target", MysqlEndpoint>>;
+
+const leftOver = "the target still has the table, which is gone or unreadable in the source";
 
 const pollMs = 200;
 const retryMs = 5000;
@@ -249,7 +254,9 @@ export class DefinitionGuard {
       // A statement that was under way when the table was read may have shown it to be an online tool's.
       const shown = replication.tables.isWanted(place.schema, place.name) ? found : null;
       if (this.#marked.get(key) !== mark) continue;
+      const isLeft = shown === null && !isHidden && (await this.#isLeftOver(replication, place, target, signal));
       const warnings = shown === null ? [] : await warningsOf(migration, replication, shown, signal);
+      if (isLeft) warnings.push(dmErrors.definitionDiffers([quoteTable(place.schema, place.name), [leftOver]]));
       if (this.#marked.get(key) !== mark) continue;
       this.#marked.delete(key);
       if (isHidden && replication.tracked(place.schema, place.name) !== null)
@@ -268,6 +275,16 @@ export class DefinitionGuard {
     this.#schemasMark = null;
     this.#logNew(this.#schemaWarnings, warnings);
     this.#schemaWarnings = warnings;
+  }
+
+  /** For a table that the source does not show. */
+  async #isLeftOver(replication: Replication, { schema, name }: PlaceName, target: Connection, signal: AbortSignal): Promise<boolean> {
+    const { tables, router, foldName, mayKeep } = replication;
+    const route = router.route(schema, name);
+    if (!tables.isWanted(schema, name) || mayKeep(schema, name)) return false;
+    if ((await showTable(target, { schema: route.schema, name: route.table }, signal)) === null) return false;
+    const others = this.#known.values().filter((other) => other.schema !== schema || other.name !== name);
+    return !others.some((other) => foldName(tableName(router.route(other.schema, other.name))) === foldName(tableName(route)));
   }
 
   async #missedCascades(replication: Replication, target: Connection, signal: AbortSignal): Promise<CodedError[]> {
