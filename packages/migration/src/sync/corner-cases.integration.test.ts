@@ -252,6 +252,20 @@ test("a versioned row without a key is found after a cascade has changed it", as
   });
 });
 
+test.each(["PRIMARY KEY", "", ", KEY (s, id)"])(
+  "a versioned row (id %s) is found although the target gave it another start",
+  async (key) => {
+    const table = `CREATE TABLE t (id INT ${key}, v INT, s TIMESTAMP(6) AS ROW START, e TIMESTAMP(6) AS ROW END,
+    PERIOD FOR SYSTEM_TIME (s, e)) WITH SYSTEM VERSIONING; INSERT t (id, v) SELECT seq, 0 FROM seq_1_to_99`;
+    const logged = "UPDATE t SET v = 1 WHERE id = 1; DELETE FROM t WHERE id > 50; UPDATE t SET v = 2 WHERE id > 40";
+    const config = await prepare(mariadb, other, { copied: table, logged });
+    await other.sql(`USE d; DROP TABLE t; ${table}`);
+    await catchUp(config);
+    const rows = "SELECT id, v FROM d.t ORDER BY id";
+    expect(await other.sql(rows)).toEqual(await mariadb.sql(rows));
+  },
+);
+
 test("an update of a versioned parent with its own period columns cascades as an update", async () => {
   await check(mariadb, other, {
     copied: `CREATE TABLE p (id INT PRIMARY KEY, v INT, s TIMESTAMP(6) AS ROW START, e TIMESTAMP(6) AS ROW END,

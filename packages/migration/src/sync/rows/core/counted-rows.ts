@@ -78,7 +78,7 @@ function splitBySize(list: RemovalList): RemovalList[] {
 /** One DELETE with a LIMIT for each row: always exact, but each scans the table. */
 export function deleteEach({ plan, rows, limits }: RemovalList): ByteString[] {
   return rows.flatMap(({ row, count }) => {
-    const statement = `DELETE FROM ${plan.target} WHERE ${anyOf(plan.columns, [row], [])} LIMIT ${count}`;
+    const statement = `DELETE FROM ${plan.target} WHERE ${anyOf(plan.matchedColumns, [row], [])} LIMIT ${count}`;
     if (statement.length <= limits.packetBytesMax - packetBytesSpare) return [statement];
     const large = new LargeValues(limits.packetBytesMax);
     return large.around(`DELETE FROM ${plan.target} WHERE ${whereText(plan, row, large)} LIMIT ${count}`);
@@ -88,7 +88,7 @@ export function deleteEach({ plan, rows, limits }: RemovalList): ByteString[] {
 /** True for every copy of every row of the list. */
 export function listCondition({ plan, rows }: RemovalList): ByteString {
   const all = rows.map(({ row }) => row);
-  const exact = anyOf(plan.columns, all, []);
+  const exact = anyOf(plan.matchedColumns, all, []);
   const lookups = indexLookups(plan, all);
   // Planning a list of whole rows takes quadratic time, so IF hides it from the optimizer.
   return lookups.length === 0 ? exact : [...lookups, `IF(${exact},1,0)`].join(" AND ");
@@ -124,16 +124,16 @@ function varietyOf(columns: readonly PlanColumn[], rows: readonly Row[]): number
 /** Compares only the column that best tells the rows apart. Several times cheaper than `listCondition`, but may match other rows too. */
 export function roughCondition({ plan, rows }: RemovalList): ByteString {
   const all = rows.map(({ row }) => row);
-  const telling = plan.columns.reduce((best, column) => (varietyOf([column], all) > varietyOf([best], all) ? column : best));
+  const telling = plan.matchedColumns.reduce((best, column) => (varietyOf([column], all) > varietyOf([best], all) ? column : best));
   // `isWholeList` sees no extracted columns, so it would take another shard's equal rows for these.
-  const compared = plan.columns.filter((column) => column === telling || column.sourceIndex < 0);
+  const compared = plan.matchedColumns.filter((column) => column === telling || column.sourceIndex < 0);
   return anyOf(compared, all, []);
 }
 
 /** Whether a column has a different value in every row of a sample. */
 export function hasKeyLikeColumn({ plan, rows }: RemovalList): boolean {
   const sample = rows.slice(0, sampleRows).map(({ row }) => row);
-  return plan.columns.some((column) => varietyOf([column], sample) === sampleRows);
+  return plan.matchedColumns.some((column) => varietyOf([column], sample) === sampleRows);
 }
 
 /** NULL equals nothing in an IN list, so the condition branches on each column that is NULL in only some of the rows. */
@@ -241,8 +241,8 @@ function selectedText(column: PlanColumn, row: Row): ByteString | null {
   return value === null ? null : imageOf(column).selected(value);
 }
 
-function sourceColumns({ columns }: TablePlan): PlanColumn[] {
-  return columns.filter(({ sourceIndex }) => sourceIndex >= 0);
+function sourceColumns({ matchedColumns }: TablePlan): PlanColumn[] {
+  return matchedColumns.filter(({ sourceIndex }) => sourceIndex >= 0);
 }
 
 /** Every column has one in a plan that counts rows. */

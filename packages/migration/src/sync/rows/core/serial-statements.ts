@@ -136,8 +136,8 @@ class SerialWriter {
     this.#change(
       plan,
       (large) => {
-        const assignments = plan.columns
-          .filter((column) => column.sourceIndex >= 0 && column !== plan.ownRowStart)
+        const assignments = plan.matchedColumns
+          .filter((column) => column.sourceIndex >= 0)
           .map((column) => {
             const value = valueOf(column, after);
             return `${column.sqlName}=${large?.stored(column, value) ?? column.literal(value)}`;

@@ -73,8 +73,8 @@ export interface TablePlan {
   readonly mayBeDeletedTwice: boolean;
   /** Unique text columns whose update the target's cascade may drop, with the whole row's, and without an error. */
   readonly checkedColumns: readonly PlanColumn[];
-  /** The start of a versioned row's period, if cascades may have set it by the target's clock. */
-  readonly ownRowStart: PlanColumn | undefined;
+  /** Of `columns`, all but the start of a versioned row's period: a load, a repair or a cascade sets that by the target's clock. */
+  readonly matchedColumns: readonly PlanColumn[];
   /**
    * Rows are identified only by all their values and their order is irrelevant, so copies are counted. False if the target's rows have
    * extra columns, or if only the server can compare a column.
@@ -87,7 +87,7 @@ export interface TablePlan {
   readonly isSequence: boolean;
   /** A MERGE table: its rows lie in other tables, and change under their names too. */
   readonly isUnion: boolean;
-  /** By which the target may find rows without scanning the table: of each index, the leading columns that are written. */
+  /** By which the target may find rows without scanning the table: of each index, the leading columns that are matched. */
   readonly indexes: readonly (readonly PlanColumn[])[];
   /** Every scan of the target table returns rows in the same order, with concurrent inserts last. */
   readonly scansInOrder: boolean;
@@ -225,6 +225,7 @@ export function planTable(
   const keepsOrder = role !== "none" || (counterIndex >= 0 && (hasPeriodKey || ((keepsRowStart || hasWords) && uniques.length > 1)));
   const mayBeDeletedTwice = [...source.foreignKeys, ...target.foreignKeys].some(({ onDelete }) => onDelete?.toUpperCase() === "CASCADE");
   const isWhole = isRewritable(target, position);
+  const matchedColumns = columns.filter((_, at) => targetOf[at] === undefined || !isRowStart(targetOf[at]));
   const judged = hasOthersColumns ? targetOf.filter((column) => column !== undefined) : target.columns;
   return {
     sourceSchema: source.schema,
@@ -245,7 +246,7 @@ export function planTable(
     checkedColumns: hasOwnCascades
       ? columns.filter(({ comparison }, at) => comparison !== null && uniques.some(({ parts }) => parts.includes(at)))
       : [],
-    ownRowStart: takesPartInCascades(role) ? columns.find((_, at) => targetOf[at] !== undefined && isRowStart(targetOf[at])) : undefined,
+    matchedColumns,
     countsRows:
       keyColumns === null && !keepsOrder && !mayBeDeletedTwice && !isSequence && columns.every(({ image }) => image !== null) && isWhole,
     isWhole,
@@ -254,7 +255,7 @@ export function planTable(
     isUnion,
     indexes: target.indexes.flatMap(({ parts }) => {
       const places = parts.map(({ column }) => position.get(column?.toLowerCase() ?? "") ?? -1);
-      const written = takeWhile(places, (at) => at >= 0);
+      const written = takeWhile(places, (at) => matchedColumns.includes(columns[at] as PlanColumn));
       return written.length === 0 ? [] : [written.map((at) => columns[at] as PlanColumn)];
     }),
     scansInOrder:
