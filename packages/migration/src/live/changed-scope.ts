@@ -6,7 +6,7 @@ import { type CodedError } from "@skein/base";
 import { dmErrors } from "../errors.ts";
 import { textOf } from "../target/core/meta-tables.ts";
 import { missingMetaSchema } from "../target/meta-schema.ts";
-import { onlyNarrows, type Split, scopeText, splitTables, superseded } from "./core/scopes.ts";
+import { isSameScope, onlyNarrows, type Split, splitTables, superseded } from "./core/scopes.ts";
 import { acceptScope, loadScopes, type SavedScope, saveScope } from "./saved-scopes.ts";
 import { hasCheckpoint, type Servers, surveyAdded, tablesOf } from "./survey.ts";
 
@@ -21,7 +21,7 @@ export async function settleScope(servers: Servers): Promise<ScopeChanges> {
   const loadFormer = async () => superseded(await loadScopes(target, config, "former_scope", signal), config);
   const former = await loadFormer();
   const used = await loadScopes(target, config, "used_scope", signal);
-  const others = used.filter((scope) => scopeText(scope) !== scopeText(config));
+  const others = used.filter((scope) => !isSameScope(scope, config));
   const isIncremental = config.mode === "incremental";
   if (isIncremental && former.length > 0)
     throw dmErrors.progressUnfit(["tables that were added to the task do not have their history yet"]);

@@ -3,7 +3,7 @@ import { expect, test } from "vitest";
 import { emptyTableFilter } from "../config/subtask-config.ts";
 import type { Scope } from "../filter/core/table-selection.ts";
 import { BacklogMeter, backlogBytes } from "./core/backlog.ts";
-import { splitTables, superseded } from "./core/scopes.ts";
+import { isSameScope, splitTables, superseded } from "./core/scopes.ts";
 import { isPast, parseUntil } from "./core/until.ts";
 import { createGate } from "./gate.ts";
 
@@ -27,6 +27,12 @@ test("a table that any former scope lacked counts as added", () => {
 test("an update that was saved but never took effect adds nothing", () => {
   expect(superseded([scope("a"), scope("b"), scope("b")], scope("b"))).toEqual([scope("a")]);
   expect(superseded([scope("a")], scope("a"))).toEqual([]);
+});
+
+test("a scope is the same in whatever order its lists were read", () => {
+  const { doDbs, ...others } = scope("a").blockAllowList;
+  const reordered = { ...scope("a"), blockAllowList: { ...others, doDbs } };
+  expect([isSameScope(reordered, scope("a")), isSameScope(reordered, scope("b"))]).toEqual([true, false]);
 });
 
 test.each(["tomorrow", "2026-01-31", "2026-02-31 00:00:00", `${uuid}:1`, " "])("--until %j is refused for MariaDB", (text) => {

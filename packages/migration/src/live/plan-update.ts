@@ -5,7 +5,7 @@ import type { SubtaskConfig } from "../config/subtask-config.ts";
 import { dmErrors } from "../errors.ts";
 import { selectionOf } from "../filter/core/table-selection.ts";
 import { checkUntil } from "./check-until.ts";
-import { scopeText, splitTables, superseded } from "./core/scopes.ts";
+import { isSameScope, splitTables, superseded } from "./core/scopes.ts";
 import { loadScopes } from "./saved-scopes.ts";
 import { connect, hasRows, metaName } from "./servers.ts";
 import { hasCheckpoint, type Servers, surveyAdded, tablesOf } from "./survey.ts";
@@ -70,7 +70,7 @@ export async function planUpdate(world: World, update: Update, signal: AbortSign
 async function planTables(servers: Servers, { before, after, wantsHistory, isStopped, wasRestarted }: Update): Promise<UpdatePlan> {
   const saved = await loadScopes(servers.target, before, "former_scope", servers.signal);
   if (after.until !== undefined && superseded(saved, before).length > 0) throw dmErrors.tablesBeingAdded(["--until"]);
-  if (scopeText(before) === scopeText(after)) return { lines: [], copiesHistory: false };
+  if (isSameScope(before, after)) return { lines: [], copiesHistory: false };
   if (isStopped && !(await hasRows(servers.target, metaName(before, "fence"), servers.signal)))
     return { lines: ["the task will start with the new tables and routes"], copiesHistory: false };
   if (!(await hasCheckpoint(servers, before.sourceId))) throw dmErrors.updateUnit(["Dump or Load"]);

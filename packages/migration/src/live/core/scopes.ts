@@ -2,6 +2,7 @@
  * A table is *kept* if every former scope migrated it to the place where the present one does, so that the target has its history.
  * Every other table of the present scope is *added*. The two sets never overlap, which lets two streams write side by side.
  */
+import { emptyTableFilter } from "../../config/subtask-config.ts";
 import { memoizePair } from "../../filter/core/table-filter.ts";
 import { type Scope, selectionOf, type TableSelection } from "../../filter/core/table-selection.ts";
 
@@ -14,9 +15,15 @@ export function scopeText({ blockAllowList, routes, caseSensitive, sourceId }: S
   return JSON.stringify({ blockAllowList, routes, caseSensitive, sourceId });
 }
 
+/** The order of the lists, which a text keeps, depends on whether a task was read from its file or from the store. */
+export function isSameScope(one: Scope, other: Scope): boolean {
+  const textOf = (scope: Scope) => scopeText({ ...scope, blockAllowList: { ...emptyTableFilter, ...scope.blockAllowList } });
+  return textOf(one) === textOf(other);
+}
+
 /** An update saves the outgoing scope before it takes effect. Until it does, that scope is still the present one. */
 export function superseded<T extends Scope>(saved: readonly T[], present: Scope): T[] {
-  return saved.slice(0, saved.findLastIndex((scope) => scopeText(scope) !== scopeText(present)) + 1);
+  return saved.slice(0, saved.findLastIndex((scope) => !isSameScope(scope, present)) + 1);
 }
 
 /** True only if no table, whatever its name, can be added. */
@@ -31,7 +38,7 @@ export function onlyNarrows(former: Scope, present: Scope): boolean {
     before[taken].length > 0
       ? after[taken].length > 0 && isWithin(after[taken], before[taken])
       : isWithin(before[ignored], after[taken].length > 0 ? [] : after[ignored]);
-  const hasSameRoutes = scopeText({ ...former, blockAllowList: after }) === scopeText(present);
+  const hasSameRoutes = isSameScope({ ...former, blockAllowList: after }, present);
   return hasSameRoutes && narrows("doDbs", "ignoreDbs") && narrows("doTables", "ignoreTables");
 }
 
