@@ -266,6 +266,17 @@ test.each(["PRIMARY KEY", "", ", KEY (s, id)"])(
   },
 );
 
+test("deletes from a versioned table without a key do not take its history for another writer's rows", async () => {
+  const config = await prepare(mariadb, other, {
+    prepared: "CREATE TABLE t (v INT) WITH SYSTEM VERSIONING; INSERT t SELECT seq % 5 FROM seq_1_to_20; DELETE FROM t",
+    copied:
+      "CREATE TABLE t (v INT) WITH SYSTEM VERSIONING; INSERT t SELECT seq % 5 FROM seq_1_to_20; CREATE TABLE m SELECT 1 v; ALTER TABLE m ENGINE=MyISAM",
+    logged: "DELETE FROM m; DELETE FROM t LIMIT 7",
+  });
+  expect((await doubtsOf(config)).map(({ code }) => code)).toEqual([26109]);
+  expect(await other.sql("SELECT v FROM d.t ORDER BY v")).toEqual(await mariadb.sql("SELECT v FROM d.t ORDER BY v"));
+});
+
 test("an update of a versioned parent with its own period columns cascades as an update", async () => {
   await check(mariadb, other, {
     copied: `CREATE TABLE p (id INT PRIMARY KEY, v INT, s TIMESTAMP(6) AS ROW START, e TIMESTAMP(6) AS ROW END,

@@ -5,16 +5,8 @@
  */
 
 import type { CodedError } from "@skein/base";
-import {
-  findColumn,
-  hasHiddenPeriod,
-  isNoPad,
-  isRowEnd,
-  quoteIdentifier,
-  quoteTable,
-  type ServerFlavor,
-  type TableDefinition,
-} from "@skein/mysql";
+import { findColumn, isNoPad, quoteIdentifier, quoteTable, type ServerFlavor, type TableDefinition } from "@skein/mysql";
+import { isVersioned } from "../../copy/core/row-rules.ts";
 import { dmErrors } from "../../errors.ts";
 import { type ForeignKeyLink, isCascading } from "../../sync/rows/core/foreign-key-roles.ts";
 import { hasRowKey } from "./structure.ts";
@@ -110,8 +102,6 @@ export function fullTextRisks({ schema, name, foreignKeys, indexes }: TableDefin
   );
   return searched.length > 0 && isReached ? [dmErrors.cascadeOverFullText([quoteTable(schema, name)])] : [];
 }
-
-const isVersioned = (table: TableDefinition) => hasHiddenPeriod(table) || table.columns.some(isRowEnd);
 
 /** `there` is null if the target has no such table yet. */
 export function shallowCascadeRisks(own: TableDefinition, there: TableDefinition | null, targetFlavor: ServerFlavor): CodedError[] {

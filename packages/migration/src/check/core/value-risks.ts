@@ -3,14 +3,13 @@ import type { CodedError } from "@skein/base";
 import {
   type ColumnDefinition,
   findColumn,
-  hasHiddenPeriod,
   ignoresForeignKeys,
-  isRowEnd,
   isUnique,
   quoteIdentifier,
   quoteTable,
   type TableDefinition,
 } from "@skein/mysql";
+import { isVersioned } from "../../copy/core/row-rules.ts";
 import { dmErrors } from "../../errors.ts";
 import { isCascading } from "../../sync/rows/core/foreign-key-roles.ts";
 import { hasDoubtfulLiteral, mayHideEmoji } from "../../target/core/emoji.ts";
@@ -35,7 +34,7 @@ export function valueRisks(
   risks.push(...sessionRisks(source, target));
   if (isTiDB || isOtherFamily) risks.push(...writeRisks(source, target));
   if (isOtherFamily && hasRoundedBound(target)) risks.push(dmErrors.roundedBound([table]));
-  if (hasHiddenPeriod(source) || source.columns.some(isRowEnd)) risks.push(dmErrors.historyNotMigrated([table]));
+  if (isVersioned(source)) risks.push(dmErrors.historyNotMigrated([table]));
   if (!isTiDB && /^(?:memory|heap)$/i.test(target.engine ?? "")) risks.push(dmErrors.memoryTable([table]));
   return risks;
 }

@@ -15,7 +15,7 @@ import {
   type TableDefinition,
   type Value,
 } from "@skein/mysql";
-import { hasFullText, lacksTransactions, tableKind } from "../../../copy/core/row-rules.ts";
+import { hasFullText, isVersioned, lacksTransactions, tableKind } from "../../../copy/core/row-rules.ts";
 import { dmErrors } from "../../../errors.ts";
 import type { ExtractedValue } from "../../../filter/core/router.ts";
 import { nameLiteral, textLiteral } from "../../../target/core/meta-tables.ts";
@@ -263,6 +263,8 @@ export function planTable(
       /^innodb$/i.test(target.engine ?? "innodb") &&
       target.partitioning === undefined &&
       !hasPeriodKey &&
+      // A condition is also evaluated for rows of the history.
+      !isVersioned(target) &&
       uniques.length === 0,
     image: withNumbersApart(source, imageOf(columns.map(({ sourceIndex }) => sourceIndex).filter((index) => index >= 0))),
     counterIndex,
