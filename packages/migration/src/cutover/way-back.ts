@@ -122,7 +122,7 @@ export async function prepareWayBack(run: RunContext, pairings: readonly Pairing
     if (!(error instanceof MysqlServerError)) throw error;
     throw dmErrors.noWayBack([`the old side's account cannot create ${forward.metaSchema} while the server is read-only`], error);
   }
-  const defaults = await newSideDefaults(run, signal);
+  const [old, now] = [await defaultsOf(servers.at(0), signal), await defaultsOf(servers.target, signal)];
   const config = request.back
     ? forward
     : reverseSubtask(
@@ -130,8 +130,8 @@ export async function prepareWayBack(run: RunContext, pairings: readonly Pairing
         pairings,
         await listTables(servers.target, signal),
         await listTables(servers.at(0), signal, { withViews: true }),
-        await migratedDatabases(run, forward, nameFolding(defaults), signal),
-        defaults.lowerCaseTableNames !== 0,
+        await migratedDatabases(run, forward, nameFolding(now), signal),
+        { old: old.lowerCaseTableNames !== 0, now: now.lowerCaseTableNames !== 0 },
       );
   const { file, offset, gtids } = await logEnd(servers.target, signal, true);
   const binlogGtid = sourcesOf(run.leader.state).get(config.sourceId)?.enableGtid === true ? gtids : "";
@@ -140,8 +140,8 @@ export async function prepareWayBack(run: RunContext, pairings: readonly Pairing
   return subtaskToToml({ ...config, mode: "incremental", until: undefined, meta, syncer: { ...config.syncer, safeMode: false } });
 }
 
-async function newSideDefaults({ servers }: RunContext, signal: AbortSignal) {
-  using lease = await servers.target.pool.acquire(signal);
+async function defaultsOf({ pool }: Server, signal: AbortSignal) {
+  using lease = await pool.acquire(signal);
   return await readServerDefaults(lease.connection, signal);
 }
 

@@ -37,9 +37,20 @@ test("the way back restores the capitals that the new side has dropped", () => {
   const old = { server: 0, schema: "Shop", name: "User" };
   const pairings = [{ id: "`Shop`.`User`", sources: [old], target: { ...old, server: 1 } } as unknown as Pairing];
   const [inTarget, inSource] = [[{ server: 1, schema: "shop", name: "user" }], [old, { ...old, name: "Log" }]];
-  const { filter, router } = selectionOf(reverseSubtask({ name: "t" } as SubtaskConfig, pairings, inTarget, inSource, [], true));
+  const { filter, router } = selectionOf(
+    reverseSubtask({ name: "t" } as SubtaskConfig, pairings, inTarget, inSource, [], { old: false, now: true }),
+  );
   expect(["user", "log"].filter((name) => filter.tableAllowed("shop", name))).toEqual(["user"]);
   expect(router.route("shop", "user")).toMatchObject({ schema: "Shop", table: "User" });
+});
+
+test("the way back leaves alone every spelling of a table that is not migrated, if the old side ignores case", () => {
+  const place = (name: string) => ({ server: 0, schema: "d", name });
+  const pairings = [{ id: "`d`.`Log`", sources: [place("x")], target: place("Log") } as unknown as Pairing];
+  const inSource = ["x", "log", "audit", "ä.b"].map(place);
+  const back = reverseSubtask({ name: "t" } as SubtaskConfig, pairings, [place("Log")], inSource, [], { old: true, now: false });
+  const names = ["Log", "log", "Audit", "Audits", "Ä.B", "ä_b"];
+  expect(names.filter((name) => selectionOf(back).filter.tableAllowed("d", name))).toEqual(["Log", "Audits", "ä_b"]);
 });
 
 test("a return names the new tables that the task's list leaves out", () => {

@@ -37,7 +37,8 @@ export function leftOutOnReturn(forward: Scope, pairings: readonly Pairing[]): s
  * Covers the migrated tables, and those that will be created next to them under names that neither side has yet.
  *
  * @param databases the migrated ones that both sides have, by their names on the new side and on the old one
- * @param ignoresCase the new side does, so it may list and log a name in another case than the old side's
+ * @param ignoresCase which sides do. The new one may then list and log a name in another case than the old side's, and the old one takes any
+ * spelling for its table
  */
 export function reverseSubtask(
   forward: SubtaskConfig,
@@ -45,9 +46,9 @@ export function reverseSubtask(
   inTarget: readonly TablePlace[],
   inSource: readonly TablePlace[],
   databases: readonly SchemaPair[],
-  ignoresCase = false,
+  ignoresCase = { old: false, now: false },
 ): SubtaskConfig {
-  const fold = (name: string) => (ignoresCase ? name.toLowerCase() : name);
+  const fold = (name: string) => (ignoresCase.now ? name.toLowerCase() : name);
   const pairs = pairings.flatMap(({ sources, target }) =>
     sources.map((source) => ({ from: { schema: fold(target.schema), name: fold(target.name) }, to: source })),
   );
@@ -62,8 +63,13 @@ export function reverseSubtask(
   );
   const present = new Map([...inTarget, ...taken].map((table) => [nameOf(table), table]));
   const foreign = [...present.values()].filter((table) => schemas.has(fold(table.schema)) && !migrated.has(fold(nameOf(table))));
+  const migratedInAnyCase = new Set([...migrated].map((id) => id.toLowerCase()));
+  const patternOf = (table: Omit<TablePlace, "server">) =>
+    ignoresCase.old && !ignoresCase.now && !migratedInAnyCase.has(nameOf(table).toLowerCase())
+      ? `~(?i)${wholeName(table.name)}`
+      : exactly(table.name);
   const renamed = pairs.filter(({ from, to }) => from.name !== to.name || schemas.get(from.schema) !== to.schema);
-  const own = { caseSensitive: !ignoresCase, filters: [] };
+  const own = { caseSensitive: !ignoresCase.now, filters: [] };
   return {
     ...forward,
     ...own,
@@ -87,7 +93,7 @@ export function reverseSubtask(
       doDbs: [...schemas.keys()].map(exactly),
       ignoreDbs: [],
       doTables: [],
-      ignoreTables: foreign.map(({ schema, name }) => ({ schema: exactly(schema), table: exactly(name) })),
+      ignoreTables: foreign.map((table) => ({ schema: exactly(table.schema), table: patternOf(table) })),
     },
     routes: [
       ...[...schemas].filter(([from, to]) => from !== to).map(([from, to]) => route({ schema: from, name: "" }, { schema: to, name: "" })),
@@ -122,8 +128,10 @@ function route(from: Omit<TablePlace, "server">, to: Omit<TablePlace, "server">)
 
 /** A pattern that matches only this name. */
 function exactly(name: string): string {
-  return isPlainName(name) ? name : `~^${name.replace(/[\\^$.*+?()[\]{}|]/g, "\\$&")}$`;
+  return isPlainName(name) ? name : `~${wholeName(name)}`;
 }
+
+const wholeName = (name: string): string => `^${name.replace(/[\\^$.*+?()[\]{}|]/g, "\\$&")}$`;
 
 /** MySQL's nearest collation does not ignore trailing spaces, so by itself it would return to MariaDB as another one. */
 export function formerCollations(pairs: readonly (readonly [old: TableDefinition, now: TableDefinition])[]): string[] | undefined {
