@@ -252,7 +252,7 @@ test("a versioned row without a key is found after a cascade has changed it", as
   });
 });
 
-test.each(["PRIMARY KEY", "", ", KEY (s, id)"])(
+test.each(["PRIMARY KEY", "", ", KEY (s, id)", ", PRIMARY KEY (id, s)"])(
   "a versioned row (id %s) is found although the target gave it another start",
   async (key) => {
     const table = `CREATE TABLE t (id INT ${key}, v INT, s TIMESTAMP(6) AS ROW START, e TIMESTAMP(6) AS ROW END,

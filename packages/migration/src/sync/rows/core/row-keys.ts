@@ -1,5 +1,5 @@
 /** Chooses the key by which the target finds a row. */
-import { findColumn, type IndexDefinition, isUnique, type TableDefinition } from "@skein/mysql";
+import { findColumn, type IndexDefinition, isRowStart, isUnique, type TableDefinition } from "@skein/mysql";
 
 interface PlacedKey {
   readonly index: IndexDefinition;
@@ -27,7 +27,7 @@ export function rowKeys(
 ): RowKeys {
   const uniques = target.indexes.filter(isUnique).map((index) => ({ index, parts: namesOf(index).map((name) => written.get(name)) }));
   const key = uniques.find(
-    ({ index }) => index.parts.every(({ prefixLength }) => prefixLength === undefined) && areRequired(namesOf(index), target, written),
+    ({ index }) => index.parts.every(({ prefixLength }) => prefixLength === undefined) && canIdentify(namesOf(index), target, written),
   );
   if (key === undefined || !isStricter) return { uniques, key, tellsRowsApart: true };
   const compared = new Set(namesOf(key.index));
@@ -35,7 +35,7 @@ export function rowKeys(
     .filter(isUnique)
     .map((index) => namesOf(index).filter((name) => !compared.has(name)))
     .sort((a, b) => a.length - b.length)
-    .find((names) => areRequired(names, source, written));
+    .find((names) => canIdentify(names, source, written));
   if (added === undefined || added.length === 0) return { uniques, key, tellsRowsApart: added !== undefined };
   // A key with more columns is unique too.
   const wider = { ...key, parts: [...key.parts, ...added.map((name) => written.get(name))] };
@@ -45,6 +45,10 @@ export function rowKeys(
 /** No column has the name of an expression. */
 const namesOf = ({ parts }: IndexDefinition) => parts.map(({ column }) => column?.toLowerCase() ?? "");
 
-function areRequired(names: readonly string[], { columns }: TableDefinition, written: ReadonlyMap<string, number>): boolean {
-  return names.every((name) => written.has(name) && findColumn(columns, name)?.nullable === false);
+/** The target may have set the start of a versioned row by its own clock. */
+function canIdentify(names: readonly string[], { columns }: TableDefinition, written: ReadonlyMap<string, number>): boolean {
+  return names.every((name) => {
+    const column = findColumn(columns, name);
+    return written.has(name) && column?.nullable === false && !isRowStart(column);
+  });
 }
