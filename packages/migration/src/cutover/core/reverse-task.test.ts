@@ -14,6 +14,18 @@ test("the way back leaves alone every table that is not migrated, on whichever s
   expect(["orders", "theirs", "ord", "history", "later"].filter((name) => filter.tableAllowed("store", name))).toEqual(["orders", "later"]);
 });
 
+test("the way back leaves alone a sequence that the new side did not get, but not a table with filtered rows", () => {
+  const [sequence, filtered] = [
+    { server: 0, schema: "d", name: "s" },
+    { server: 0, schema: "d", name: "f" },
+  ];
+  const pairings = [sequence, filtered].map(
+    (place) => ({ id: `\`d\`.\`${place.name}\``, sources: [place], target: place, isSkipped: true }) as unknown as Pairing,
+  );
+  const { filter } = selectionOf(reverseSubtask({ name: "t" } as SubtaskConfig, pairings, [filtered], [sequence, filtered], []));
+  expect(["s", "f"].filter((name) => filter.tableAllowed("d", name))).toEqual(["f"]);
+});
+
 test("the way back covers a migrated database that has no tables yet", () => {
   const { filter, router } = selectionOf(reverseSubtask({ name: "t" } as SubtaskConfig, [], [], [], [["store", "shop"]]));
   expect([filter.tableAllowed("store", "later"), filter.tableAllowed("other", "later")]).toEqual([true, false]);

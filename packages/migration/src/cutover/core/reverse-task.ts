@@ -42,13 +42,17 @@ export function leftOutOnReturn(forward: Scope, pairings: readonly Pairing[]): s
  */
 export function reverseSubtask(
   forward: SubtaskConfig,
-  pairings: readonly Pairing[],
+  catalog: readonly Pairing[],
   inTarget: readonly TablePlace[],
   inSource: readonly TablePlace[],
   databases: readonly SchemaPair[],
   ignoresCase = { old: false, now: false },
 ): SubtaskConfig {
   const fold = (name: string) => (ignoresCase.now ? name.toLowerCase() : name);
+  const onNewSide = new Set(inTarget.map((table) => fold(nameOf(table))));
+  // Such as a sequence, which MySQL does not get.
+  const isLeftBehind = ({ id, isSkipped }: Pairing) => isSkipped && !onNewSide.has(fold(id));
+  const pairings = catalog.filter((pairing) => !isLeftBehind(pairing));
   const pairs = pairings.flatMap(({ sources, target }) =>
     sources.map((source) => ({ from: { schema: fold(target.schema), name: fold(target.name) }, to: source })),
   );
