@@ -8,6 +8,7 @@ const tables = (...names: string[]) => names.map((name) => ({ schema: "d", name 
 function serverWith(keys: Record<string, string>) {
   const asked: string[] = [];
   const query = async (sql: string) => {
+    if (sql.includes("USER_PRIVILEGES")) return { columns: [], rows: [["0"]] };
     const only = /TABLE_NAME = _utf8mb4'(.*)'$/.exec(sql)?.[1];
     asked.push(only ?? "*");
     const found = Object.entries(keys).filter(([child]) => child === (only ?? child));
