@@ -19,6 +19,7 @@ import { createListFilter, createTableFilter, isSystemSchema } from "../filter/c
 import { selectionOf } from "../filter/core/table-selection.ts";
 import { mayRead } from "../live/servers.ts";
 import { tableText } from "../target/core/shown-table.ts";
+import { pastDeadlocks } from "../target/past-deadlocks.ts";
 import { type Grants, parseGrants } from "./core/grants.ts";
 
 const structuresAtOnce = 32;
@@ -204,7 +205,7 @@ export async function readTables(
 
 async function readTable(connection: Connection, schema: string, table: string, signal: AbortSignal): Promise<SourceTable> {
   try {
-    const text = tableText(await connection.query(`SHOW CREATE TABLE ${quoteTable(schema, table)}`, signal));
+    const text = tableText(await pastDeadlocks(() => connection.query(`SHOW CREATE TABLE ${quoteTable(schema, table)}`, signal)));
     if (text === null) return { schema, table, definition: null, problem: "it is a view", isView: true };
     const definition = parseCreateTable(text, { schema, flavor: connection.flavor });
     return { schema, table, definition, problem: "" };

@@ -31,6 +31,7 @@ const duplicateEntry = 1062;
 const unknownSchema = 1049;
 const unknownColumn = 1054;
 const unknownTable = 1146;
+const deadlock = 1213;
 const noBinlog = 1381;
 
 /** A server's refusal, whether it was thrown as it is or as the cause of a coded error. */
@@ -56,6 +57,8 @@ export function isStructureChange(error: unknown): boolean {
 }
 
 export const isMissingColumn = (error: unknown): boolean => refusalIn(error)?.errno === unknownColumn;
+
+export const isDeadlock = (error: unknown): boolean => refusalIn(error)?.errno === deadlock;
 
 export const isWithoutBinlog = (error: unknown): boolean => refusalIn(error)?.errno === noBinlog;
 

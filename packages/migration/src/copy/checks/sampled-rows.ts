@@ -14,8 +14,8 @@ import { type Readers, withSourceConnection } from "../../compare/servers.ts";
 import { dmErrors } from "../../errors.ts";
 import type { CopyRun, CopyTable } from "../copy-run.ts";
 import { isRead } from "../core/table-state.ts";
+import { presentDefinition } from "../source/read-definitions.ts";
 import type { SharedSnapshot } from "../source/shared-snapshot.ts";
-import { readDefinition } from "../source/source.ts";
 import { unloggedWrites } from "../source/unlogged-writes.ts";
 import { compareCopied, comparingMsMax, type Pass, warningOf } from "./compare-copied.ts";
 import { overwrittenRows } from "./overwritten-rows.ts";
@@ -36,7 +36,7 @@ export async function sampleInSnapshot(run: CopyRun, shared: SharedSnapshot, con
   for (const table of tables) {
     const { snapshot } = table;
     if (snapshot === null || !differences.has(idOf(table))) continue;
-    const now = await readDefinition(control, table.schema, table.table, signal);
+    const now = await presentDefinition(control, table, signal);
     if (now?.text !== snapshot.source.text || (await snapshot.changes.hasChanged(snapshot.source, now, control, signal)))
       differences.delete(idOf(table));
   }

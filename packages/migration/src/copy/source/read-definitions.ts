@@ -1,5 +1,6 @@
-/** The definitions of many tables in few round trips. */
+/** Definitions as the source has them now, read outside a snapshot. */
 import type { Connection } from "@skein/mysql";
+import { pastDeadlocks } from "../../target/past-deadlocks.ts";
 import type { TableName } from "../core/snapshot-groups.ts";
 import { readDefinition, type SourceDefinition } from "./source.ts";
 import { sourceWork } from "./source-link.ts";
@@ -7,6 +8,16 @@ import { sourceWork } from "./source-link.ts";
 /** Queries in flight. */
 const askedAhead = 50;
 
+/** Null when the table is not there. */
+export function presentDefinition(
+  connection: Connection,
+  { schema, table }: TableName,
+  signal: AbortSignal,
+): Promise<SourceDefinition | null> {
+  return sourceWork(() => pastDeadlocks(() => readDefinition(connection, schema, table, signal)), signal);
+}
+
+/** The same for many tables, in few round trips. */
 export async function readDefinitions<T extends TableName>(
   tables: readonly T[],
   connection: Connection,
@@ -15,8 +26,7 @@ export async function readDefinitions<T extends TableName>(
   const found = new Map<T, SourceDefinition | null>();
   for (let from = 0; from < tables.length; from += askedAhead) {
     const some = tables.slice(from, from + askedAhead);
-    const read = some.map((one) => readDefinition(connection, one.schema, one.table, signal));
-    const definitions = await sourceWork(() => Promise.all(read), signal);
+    const definitions = await Promise.all(some.map((table) => presentDefinition(connection, table, signal)));
     for (const [index, table] of some.entries()) found.set(table, definitions[index] ?? null);
   }
   return found;

@@ -2,11 +2,13 @@
  * A foreign key follows its parent to a new name. The target sees no such rename during the copy: it gets the parent a second time, and
  * the keys of finished tables would stay with the old name.
  */
+
 import { type AlterChange, type Connection, type ForeignKeyDefinition } from "@skein/mysql";
 import { isCascading } from "../../sync/rows/core/foreign-key-roles.ts";
 import { refusalIn } from "../../target/target-errors.ts";
 import { type CopyRun, type CopyTable, isMerged } from "../copy-run.ts";
-import { logsEveryCascade, readDefinition } from "../source/source.ts";
+import { presentDefinition } from "../source/read-definitions.ts";
+import { logsEveryCascade } from "../source/source.ts";
 import { sourceWork } from "../source/source-link.ts";
 import { alterConstraints } from "./alter-constraints.ts";
 import { readTargetTable } from "./structures.ts";
@@ -15,7 +17,7 @@ import { readTargetTable } from "./structures.ts";
 export async function followRenamedParents(run: CopyRun, table: CopyTable, source: Connection, signal: AbortSignal): Promise<void> {
   const copied = table.row.definition?.foreignKeys ?? [];
   if (copied.length === 0) return;
-  const present = await sourceWork(() => readDefinition(source, table.schema, table.table, signal), signal);
+  const present = await presentDefinition(source, table, signal);
   const parentOf = (key: ForeignKeyDefinition) => run.router.route(key.referencedSchema ?? table.schema, key.referencedTable);
   for (const old of copied) {
     const now = present?.definition.foreignKeys.find(({ name }) => name === old.name);

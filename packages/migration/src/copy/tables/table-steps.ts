@@ -9,6 +9,7 @@ import { refuseLostDigits } from "../rows/narrow-columns.ts";
 import { planReading } from "../rows/table-reading.ts";
 import { copyWhole } from "../rows/whole-table.ts";
 import { countEndedMoves, NameChanges } from "../source/name-changes.ts";
+import { presentDefinition } from "../source/read-definitions.ts";
 import { endOfLog, lowWatermark, readDefinition, type SourceDefinition, SourceFailure, sourceTable } from "../source/source.ts";
 import { retried, type SourceLink, type SourceReader, sourceWork } from "../source/source-link.ts";
 import { hasLeftPlace, prepareTargetTable } from "./structures.ts";
@@ -21,7 +22,7 @@ export async function beginTable(run: CopyRun, table: CopyTable, link: SourceLin
   await run.world.faults.at("copy:begin");
   const { schema, table: name } = table;
   const connection = await link.get();
-  const read = () => sourceWork(() => readDefinition(connection, schema, name, signal), signal);
+  const read = () => presentDefinition(connection, table, signal);
   let before = await read();
   if (await continueOrClear(run, table, before, link, signal)) return;
   const moves = await sourceWork(() => countEndedMoves(connection, signal), signal);

@@ -9,6 +9,7 @@ import { loadCopyState } from "../../copy/copy-store.ts";
 import { createCopyUnit } from "../../copy/copy-unit.ts";
 import { openSource } from "../../copy/source/source.ts";
 import { expectSources } from "../../shard/task-locks.ts";
+import { isDeadlock } from "../../target/target-errors.ts";
 import { testSubtask } from "../../testing/subtask.ts";
 import { copyWith } from "../testing/history.ts";
 import { firstTables, randomLayout, randomMove, sourceSchemas, tablesOf } from "../testing/random-layouts.ts";
@@ -62,6 +63,8 @@ async function copy(config: SubtaskConfig, meanwhile: (pause: AbortController) =
     const step = async () => (unit.status().kind === "Load" ? await meanwhile(pause) : undefined);
     await using unit = createCopyUnit(world, oneThread, { worker: "w1", pace: () => (last = last.then(step)) });
     await unit.run(pause.signal).catch((error: unknown) => {
+      // The server may end any read that deadlocks with a move. A worker then resumes the copy.
+      if (isDeadlock(error)) pause.abort();
       if (!pause.signal.aborted) throw error;
     });
     await last;

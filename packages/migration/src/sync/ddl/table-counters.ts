@@ -1,8 +1,10 @@
 /** Statements whose AUTO_INCREMENT option would not have the effect in the target that it had in the source. */
+
 import { type DdlStatement, quoteTable, withDefaultSchema } from "@skein/mysql";
 import { nextNumberOf } from "../../copy/core/counter-text.ts";
 import { raiseCounter, readTargetTable } from "../../copy/tables/structures.ts";
 import { rowsIfThere } from "../../live/servers.ts";
+import { pastDeadlocks } from "../../target/past-deadlocks.ts";
 import { isMerged } from "./checks/shared-tables.ts";
 import { counterIn, withCounter } from "./core/counter-option.ts";
 import type { PlaceName } from "./core/written-statement.ts";
@@ -55,7 +57,8 @@ export async function raiseMergedCounter(options: DdlHandlerOptions, statement: 
 export async function startCounterIfNew(options: DdlHandlerOptions, logged: LoggedDdl, signal: AbortSignal): Promise<void> {
   const asked = askedStart(logged);
   if (asked === null || !logged.isLetPass()) return;
-  const shown = await rowsIfThere(await options.source(), `SHOW CREATE TABLE ${quoteTable(asked.schema, asked.name)}`, signal);
+  const source = await options.source();
+  const shown = await pastDeadlocks(() => rowsIfThere(source, `SHOW CREATE TABLE ${quoteTable(asked.schema, asked.name)}`, signal));
   if (nextNumberOf(shown?.[0]?.[1] ?? "") < asked.start) return;
   await options.beforeExecute();
   await raiseTo(options, asked, signal);
