@@ -478,6 +478,7 @@ test("between families: character sets of schemas, fractions of seconds, and wha
 test.each([
   ["İller", "iller"],
   ["ΟΔΟΣ", "οδοσ"],
+  ["STRAẞE", "straẞe"],
 ])("a source that stores %s as %s: its statements pass the allow list", async (typed, stored) => {
   await using source = await startMariadb(world, { settings: { "lower-case-table-names": "1" } });
   await using target = await startMariadb(world);
