@@ -7,11 +7,13 @@
  * as done is written after all its lanes are committed, or, for a batch of one lane, in its transaction. Changes that may be applied only
  * once record their position in the same transaction.
  */
+
 import { ownTurnOf, type World } from "@skein/base";
 import { type Connection, type Position, quoteTable, type Row } from "@skein/mysql";
 import { dmErrors } from "../../errors.ts";
 import type { SourceShards } from "../../shard/source-shards.ts";
 import type { CheckpointStore } from "../../target/checkpoint-store.ts";
+import { statementHead } from "../../target/core/classify.ts";
 import { textOf } from "../../target/core/meta-tables.ts";
 import type { Target, TransactionOptions } from "../../target/target.ts";
 import { duplicateIn, refusalIn } from "../../target/target-errors.ts";
@@ -382,6 +384,8 @@ function explained(error: unknown, lanes: readonly Lane[]): unknown {
   }
   if (cause.errno === droppedUpdateErrno) return dmErrors.updateDropped([], error);
   if (duplicateIn(error) === null) return error;
-  const tables = [...new Set(lanes.flatMap(({ stricterTables }) => stricterTables))];
+  // The error quotes the refused statement. A duplicate in another table of the batch has another reason.
+  const stricter = new Set(lanes.flatMap(({ stricterTables }) => stricterTables));
+  const tables = [...stricter].filter((name) => String(error).includes(statementHead(name)));
   return tables.length === 0 ? error : dmErrors.stricterKey([tables.map(textOf).join(", "), cause.message], cause);
 }

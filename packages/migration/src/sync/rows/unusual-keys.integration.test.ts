@@ -232,3 +232,20 @@ describe.each(["mariadb", "mysql", "mysql8"])("another writer adds an equal row 
     expect(await deleteBeside(copied, "UPDATE d.t SET n = 3 WHERE n = 70")).toEqual({ codes: [], rows: "3" });
   });
 });
+
+test.each(["mariadb", "mysql"])("to %s: rows that consist of generated columns are deleted by their number", (name) =>
+  check(mariadb, targetNamed(name), {
+    copied: `CREATE TABLE t (v INT AS (7) VIRTUAL, s INT AS (8) STORED); INSERT t VALUES ${Array(9).fill("()").join()}`,
+    logged: "DELETE FROM t LIMIT 1; INSERT t VALUES (), (); DELETE FROM t LIMIT 6",
+  }),
+);
+
+test("a duplicate is not blamed on the stricter key of another table", async () => {
+  const config = await prepare(mariadb, other, {
+    prepared: "CREATE TABLE strict (id INT PRIMARY KEY, v INT UNIQUE); CREATE TABLE also (id INT PRIMARY KEY, v INT UNIQUE)",
+    copied: "CREATE TABLE strict (id INT PRIMARY KEY, v INT); CREATE TABLE also LIKE strict",
+    logged: "BEGIN; INSERT strict VALUES (1, 1); INSERT also VALUES (1, 1), (2, 1); COMMIT",
+  });
+  const failure = catchUp({ ...config, syncer: { ...config.syncer, workerCount: 1 } });
+  await expect(failure).rejects.toThrow("a unique key of `d`.`also` in the target");
+});

@@ -58,6 +58,8 @@ function sameBytes(column: PlanColumn, row: Row): ByteString {
 export function whereText(plan: TablePlan, row: Row, large: LargeValues | null = null): ByteString {
   const key = hasKey(plan, row) ? plan.key : null;
   const columns = key?.map((part) => plan.columns[part] as PlanColumn) ?? plan.matchedColumns.filter((column) => isKnown(column, row));
+  // Rows that consist of generated columns are all alike.
+  if (plan.columns.length === 0) return "TRUE";
   const comparesBytes = key === null || plan.hasStricterKey;
   const condition = columns
     .map((column) => {

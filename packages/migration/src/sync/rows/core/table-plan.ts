@@ -226,6 +226,7 @@ export function planTable(
   const mayBeDeletedTwice = [...source.foreignKeys, ...target.foreignKeys].some(({ onDelete }) => onDelete?.toUpperCase() === "CASCADE");
   const isWhole = isRewritable(target, position);
   const matchedColumns = columns.filter((_, at) => targetOf[at] === undefined || !isRowStart(targetOf[at]));
+  const hasImages = columns.length > 0 && columns.every(({ image }) => image !== null);
   const judged = hasOthersColumns ? targetOf.filter((column) => column !== undefined) : target.columns;
   return {
     sourceSchema: source.schema,
@@ -247,8 +248,7 @@ export function planTable(
       ? columns.filter(({ comparison }, at) => comparison !== null && uniques.some(({ parts }) => parts.includes(at)))
       : [],
     matchedColumns,
-    countsRows:
-      keyColumns === null && !keepsOrder && !mayBeDeletedTwice && !isSequence && columns.every(({ image }) => image !== null) && isWhole,
+    countsRows: keyColumns === null && !keepsOrder && !mayBeDeletedTwice && !isSequence && hasImages && isWhole,
     isWhole,
     mayBeStale: false,
     isSequence,
