@@ -20,7 +20,7 @@ export type {
   XaPrepareEvent,
   XidEvent,
 } from "./binlog/core/events.ts";
-export { fitsLog, hasHiddenPeriod, hiddenColumnCount, isRowEnd, isRowStart } from "./binlog/core/hidden-columns.ts";
+export { fitsLog, hasHiddenPeriod, hiddenColumnCount, isRowEnd, isRowStart, isVersioned } from "./binlog/core/hidden-columns.ts";
 export { MalformedBinlogError } from "./binlog/core/malformed.ts";
 export { updatesDirectly } from "./binlog/core/omitted-columns.ts";
 export {
@@ -130,7 +130,7 @@ export { ddlEventTypes } from "./ddl/core/event-types.ts";
 export { readsBytes } from "./ddl/core/family-functions.ts";
 export { createLexer, type ServerFlavor, type Token as SqlToken, tokenize } from "./ddl/core/lexer.ts";
 export { unhashedPart, withShortParts } from "./ddl/core/long-keys.ts";
-export { lowerName } from "./ddl/core/lower-name.ts";
+export { anyCase, lowerName } from "./ddl/core/lower-name.ts";
 export { mysqlCheckFitter } from "./ddl/core/mysql-checks.ts";
 export {
   type NameInText,

@@ -1,5 +1,5 @@
 /** `binlog-do-db` and `binlog-ignore-db` of a source. */
-import { type Connection, logStatus } from "@skein/mysql";
+import { anyCase, type Connection, logStatus } from "@skein/mysql";
 
 export interface BinlogFilter {
   /** The server prints them with commas, so one name that has a comma looks like two. */
@@ -23,6 +23,6 @@ export async function readBinlogFilter(source: Connection, signal: AbortSignal):
   const mayFold = source.flavor === "mysql" && only.length + without.length > 0;
   const folds = mayFold && (await source.query("SELECT @@lower_case_table_names", signal)).rows[0]?.[0] !== "0";
   const has = (names: readonly string[], schema: string) =>
-    names.some((name) => (folds ? name.toLowerCase() === schema.toLowerCase() : name === schema));
+    names.some((name) => (folds ? anyCase(name) === anyCase(schema) : name === schema));
   return { only, without, logs: (schema) => (only.length > 0 ? has(only, schema) : !has(without, schema)) };
 }

@@ -1,5 +1,6 @@
 /** Warns about views, triggers, routines and events, which a task does not migrate, and about tables that it leaves out. */
 
+import { anyCase } from "@skein/mysql";
 import { listTables, type Pairing, type TablePlace } from "../compare/catalog.ts";
 import { nameOf } from "../compare/core/compared-table.ts";
 import type { Server } from "../compare/servers.ts";
@@ -29,7 +30,7 @@ export async function describeLeftBehind(
 ): Promise<string[]> {
   const tables = pairings.flatMap(({ sources }) => sources);
   // The new side may list its names in lower case.
-  const fold = (place: PlaceName) => nameOf(place).toLowerCase();
+  const fold = (place: PlaceName) => anyCase(nameOf(place));
   const lines: string[] = [];
   for (const [kind, sql] of kinds) {
     const there = new Set((await listNames(servers.target, sql, signal)).map(fold));

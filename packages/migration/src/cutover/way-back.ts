@@ -125,14 +125,12 @@ export async function prepareWayBack(run: RunContext, pairings: readonly Pairing
   const [old, now] = [await defaultsOf(servers.at(0), signal), await defaultsOf(servers.target, signal)];
   const config = request.back
     ? forward
-    : reverseSubtask(
-        forward,
-        pairings,
-        await listTables(servers.target, signal),
-        await listTables(servers.at(0), signal, { withViews: true }),
-        await migratedDatabases(run, forward, nameFolding(now), signal),
-        { old: old.lowerCaseTableNames !== 0, now: now.lowerCaseTableNames !== 0 },
-      );
+    : reverseSubtask(forward, pairings, {
+        inTarget: await listTables(servers.target, signal),
+        inSource: await listTables(servers.at(0), signal, { withViews: true }),
+        databases: await migratedDatabases(run, forward, nameFolding(now), signal),
+        ignoresCase: { old: old.lowerCaseTableNames !== 0, now: now.lowerCaseTableNames !== 0 },
+      });
   const { file, offset, gtids } = await logEnd(servers.target, signal, true);
   const binlogGtid = sourcesOf(run.leader.state).get(config.sourceId)?.enableGtid === true ? gtids : "";
   const meta = { binlogName: file, binlogPos: offset, binlogGtid };

@@ -2,6 +2,7 @@
 
 import type { CodedError } from "@skein/base";
 import {
+  anyCase,
   type ColumnType,
   findColumn,
   type IndexDefinition,
@@ -51,7 +52,7 @@ function keepsBytes({ charset, collation }: ColumnType): boolean {
 
 export function createFilterRisks(config: Filters, isMigrated: (schema: string, table: string) => boolean): FilterRisks {
   const events = createEventFilter(config.filters, config);
-  const fold = (name: string) => (config.caseSensitive ? name : name.toLowerCase());
+  const fold = (name: string) => (config.caseSensitive ? name : anyCase(name));
   const rowRules = ({ schema, name }: PlaceName) =>
     config.expressionFilters.filter((rule) => fold(rule.schema) === fold(schema) && fold(rule.table) === fold(name));
   const heldBack = ({ schema, name }: PlaceName, change: Change): "all" | "some" | "none" => {

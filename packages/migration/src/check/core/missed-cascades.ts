@@ -5,8 +5,7 @@
  */
 
 import type { CodedError } from "@skein/base";
-import { findColumn, isNoPad, quoteIdentifier, quoteTable, type ServerFlavor, type TableDefinition } from "@skein/mysql";
-import { isVersioned } from "../../copy/core/row-rules.ts";
+import { findColumn, isNoPad, isVersioned, quoteIdentifier, quoteTable, type ServerFlavor, type TableDefinition } from "@skein/mysql";
 import { dmErrors } from "../../errors.ts";
 import { type ForeignKeyLink, isCascading } from "../../sync/rows/core/foreign-key-roles.ts";
 import { hasRowKey } from "./structure.ts";

@@ -5,11 +5,11 @@ import {
   findColumn,
   ignoresForeignKeys,
   isUnique,
+  isVersioned,
   quoteIdentifier,
   quoteTable,
   type TableDefinition,
 } from "@skein/mysql";
-import { isVersioned } from "../../copy/core/row-rules.ts";
 import { dmErrors } from "../../errors.ts";
 import { isCascading } from "../../sync/rows/core/foreign-key-roles.ts";
 import { hasDoubtfulLiteral, mayHideEmoji } from "../../target/core/emoji.ts";

@@ -1,5 +1,5 @@
 /** Restrictions on how a table's rows are read and written. */
-import { hasHiddenPeriod, isRowEnd, isRowStart, type ServerFlavor, type TableDefinition } from "@skein/mysql";
+import { isRowStart, type ServerFlavor, type TableDefinition } from "@skein/mysql";
 
 /** A sequence is one row of figures; a MERGE table shows the rows of others. */
 export type TableKind = "table" | "sequence" | "merge";
@@ -36,5 +36,3 @@ export const hasRowsWithoutTransactions = (table: TableDefinition): boolean => t
 export function needsOneMoment(table: TableDefinition, hasKey: boolean): boolean {
   return !hasKey || takesOnlyInserts(table);
 }
-
-export const isVersioned = (table: TableDefinition): boolean => hasHiddenPeriod(table) || table.columns.some(isRowEnd);

@@ -6,7 +6,7 @@
  * one position, and replicated from there. A table without a key is a group of its own: a row met twice would stay twice.
  */
 
-import { formatPosition, type Position } from "@skein/mysql";
+import { anyCase, formatPosition, type Position } from "@skein/mysql";
 
 export interface TableName {
   readonly schema: string;
@@ -22,7 +22,7 @@ export interface TableFacts extends TableName {
 }
 
 // Servers may report a name in a different case. At worst, tables that differ only in case are grouped needlessly.
-const keyOf = ({ schema, table }: TableName) => `${schema}\u0000${table}`.toLowerCase();
+const keyOf = ({ schema, table }: TableName) => anyCase(`${schema}\u0000${table}`);
 
 /** Groups of tables, each to be read at one position. Tables that are in none may be read at any. */
 export function snapshotGroups<T extends TableFacts>(tables: readonly T[]): T[][] {

@@ -1,7 +1,7 @@
 /** The task and source that replicate from the new side to the old one. */
 
 import { hexDigest } from "@skein/base";
-import { findColumn, type TableDefinition } from "@skein/mysql";
+import { anyCase, findColumn, lowerName, type TableDefinition } from "@skein/mysql";
 import type { Pairing, TablePlace } from "../../compare/catalog.ts";
 import { nameOf } from "../../compare/core/compared-table.ts";
 import type { RouteRule, SubtaskConfig } from "../../config/subtask-config.ts";
@@ -33,22 +33,20 @@ export function leftOutOnReturn(forward: Scope, pairings: readonly Pairing[]): s
   return pairings.flatMap(({ id, target }) => (filter.tableAllowed(target.schema, target.name) ? [] : id));
 }
 
-/**
- * Covers the migrated tables, and those that will be created next to them under names that neither side has yet.
- *
- * @param databases the migrated ones that both sides have, by their names on the new side and on the old one
- * @param ignoresCase which sides do. The new one may then list and log a name in another case than the old side's, and the old one takes any
- * spelling for its table
- */
-export function reverseSubtask(
-  forward: SubtaskConfig,
-  catalog: readonly Pairing[],
-  inTarget: readonly TablePlace[],
-  inSource: readonly TablePlace[],
-  databases: readonly SchemaPair[],
-  ignoresCase = { old: false, now: false },
-): SubtaskConfig {
-  const fold = (name: string) => (ignoresCase.now ? name.toLowerCase() : name);
+/** What the two sides have at the cutover. */
+export interface Sides {
+  readonly inTarget: readonly TablePlace[];
+  readonly inSource: readonly TablePlace[];
+  /** The migrated ones that both have, by their names on the new side and on the old one. */
+  readonly databases: readonly SchemaPair[];
+  /** The new side may then list and log a name in another case than the old side's, and the old one takes any spelling for its table. */
+  readonly ignoresCase: { readonly old: boolean; readonly now: boolean };
+}
+
+/** Covers the migrated tables, and those that will be created next to them under names that neither side has yet. */
+export function reverseSubtask(forward: SubtaskConfig, catalog: readonly Pairing[], sides: Sides): SubtaskConfig {
+  const { inTarget, inSource, databases, ignoresCase } = sides;
+  const fold = (name: string) => (ignoresCase.now ? lowerName(name) : name);
   const onNewSide = new Set(inTarget.map((table) => fold(nameOf(table))));
   // Such as a sequence, which MySQL does not get.
   const isLeftBehind = ({ id, isSkipped }: Pairing) => isSkipped && !onNewSide.has(fold(id));
@@ -67,9 +65,9 @@ export function reverseSubtask(
   );
   const present = new Map([...inTarget, ...taken].map((table) => [nameOf(table), table]));
   const foreign = [...present.values()].filter((table) => schemas.has(fold(table.schema)) && !migrated.has(fold(nameOf(table))));
-  const migratedInAnyCase = new Set([...migrated].map((id) => id.toLowerCase()));
+  const migratedInAnyCase = new Set([...migrated].map(anyCase));
   const patternOf = (table: Omit<TablePlace, "server">) =>
-    ignoresCase.old && !ignoresCase.now && !migratedInAnyCase.has(nameOf(table).toLowerCase())
+    ignoresCase.old && !ignoresCase.now && !migratedInAnyCase.has(anyCase(nameOf(table)))
       ? `~(?i)${wholeName(table.name)}`
       : exactly(table.name);
   const renamed = pairs.filter(({ from, to }) => from.name !== to.name || schemas.get(from.schema) !== to.schema);

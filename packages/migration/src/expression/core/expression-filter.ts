@@ -3,7 +3,7 @@
  * when both of its expressions are TRUE; one that is not written counts as TRUE.
  */
 
-import type { Row, TableDefinition } from "@skein/mysql";
+import { anyCase, type Row, type TableDefinition } from "@skein/mysql";
 import type { ExpressionFilterRule } from "../../config/subtask-config.ts";
 import { dmErrors } from "../../errors.ts";
 import { compileExpression, type Expression } from "./compile.ts";
@@ -39,7 +39,7 @@ export interface ExpressionFilterOptions {
 /** Throws 20041 for what is wrong in an expression whatever the table is. */
 export function createExpressionFilter(rules: readonly ExpressionFilterRule[], options: ExpressionFilterOptions): ExpressionFilter {
   for (const rule of rules) compileRule(rule, null, options);
-  const fold = (name: string) => (options.caseSensitive ? name : name.toLowerCase());
+  const fold = (name: string) => (options.caseSensitive ? name : anyCase(name));
   const byTable = new WeakMap<TableDefinition, RowFilter>();
   const rulesFor = (schema: string, table: string) =>
     rules.filter((rule) => fold(rule.schema) === fold(schema) && fold(rule.table) === fold(table));

@@ -4,6 +4,7 @@
  *   `~^ord_\d+$`  a regular expression          `ord_*`  anything after the prefix (only at the end)
  *   `ord_?`       one character                 `ord_[0-4]`, `ord_[!5-9]`  one character of a range, or outside of it
  */
+import { anyCase } from "@skein/mysql";
 import { RE2JS } from "re2js";
 
 export interface NamePattern {
@@ -22,7 +23,7 @@ export class PatternError extends Error {
 const nameLengthMax = 256;
 
 export function compilePattern(text: string, caseSensitive: boolean): NamePattern {
-  const fold = caseSensitive ? (name: string) => name : (name: string) => name.toLowerCase();
+  const fold = caseSensitive ? (name: string) => name : anyCase;
   if (text.startsWith("~")) {
     const regexp = safeRegExp(text.slice(1), caseSensitive ? "" : "i");
     return { text, matches: (name) => name.length <= nameLengthMax && regexp.test(name) };

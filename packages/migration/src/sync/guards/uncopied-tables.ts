@@ -1,5 +1,5 @@
 /** What replication cannot make up for after a load, or after a copy that was made with another task file. */
-import { type Connection, type Position, quoteTable } from "@skein/mysql";
+import { anyCase, type Connection, type Position, quoteTable } from "@skein/mysql";
 import { listTables } from "../../copy/source/source.ts";
 import { dmErrors } from "../../errors.ts";
 import type { TableFilter } from "../../filter/core/table-filter.ts";
@@ -31,13 +31,13 @@ async function uncopiedTables({ source, history, filter, copy, start }: CopyFact
     .filter(({ schema, table, kind }) => kind !== "sequence" && filter.tableAllowed(schema, table) && copy.table(schema, table) === null)
     .map(({ schema, table }) => quoteTable(schema, table));
   // The statement may spell a name in another case than the server lists it.
-  const open = new Map(lacking.map((name) => [name.toLowerCase(), name]));
+  const open = new Map(lacking.map((name) => [anyCase(name), name]));
   if (open.size === 0) return [];
   for await (const { outline, defaultSchema } of history.statementsSince(start, signal)) {
     // MySQL logs IF NOT EXISTS even if the table exists.
     const creates = outline.what.startsWith("create table") && !(outline.ifExists && flavor === "mysql");
     const made = creates ? concernedNames(outline, defaultSchema).slice(0, 1) : renamesOf(outline, defaultSchema).map(({ to }) => to);
-    for (const { schema, name } of made) open.delete(quoteTable(schema, name).toLowerCase());
+    for (const { schema, name } of made) open.delete(anyCase(quoteTable(schema, name)));
     if (open.size === 0) break;
   }
   return open.values();

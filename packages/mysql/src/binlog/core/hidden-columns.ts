@@ -32,6 +32,8 @@ export function hasHiddenPeriod({ options, columns }: TableDefinition): boolean 
   return options?.includes("WITH SYSTEM VERSIONING") === true && !columns.some(isRowEnd);
 }
 
+export const isVersioned = (table: TableDefinition): boolean => hasHiddenPeriod(table) || table.columns.some(isRowEnd);
+
 export function isRowStart({ attributes }: TableDefinition["columns"][number]): boolean {
   return attributes?.includes("GENERATED ALWAYS AS ROW START") === true;
 }

@@ -5,3 +5,6 @@ const foldable =
 /** As `lower_case_table_names` does it, letter by letter. JavaScript would keep the dot of İ, and end a word with ς. */
 export const lowerName = (name: string): string =>
   name.replace(foldable, (letters) => letters.replaceAll("İ", "i").replaceAll("Σ", "σ").toLowerCase());
+
+/** Equal for names that differ only in letter case, whoever has folded them. */
+export const anyCase = (name: string): string => lowerName(name).toLowerCase().replaceAll("ς", "σ");

@@ -10,12 +10,13 @@ import {
   type IndexDefinition,
   isRowEnd,
   isRowStart,
+  isVersioned,
   quoteTable,
   type Row,
   type TableDefinition,
   type Value,
 } from "@skein/mysql";
-import { hasFullText, isVersioned, lacksTransactions, tableKind } from "../../../copy/core/row-rules.ts";
+import { hasFullText, lacksTransactions, tableKind } from "../../../copy/core/row-rules.ts";
 import { dmErrors } from "../../../errors.ts";
 import type { ExtractedValue } from "../../../filter/core/router.ts";
 import { nameLiteral, textLiteral } from "../../../target/core/meta-tables.ts";
