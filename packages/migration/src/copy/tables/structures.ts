@@ -344,19 +344,24 @@ export async function targetKey(
     : "none";
 }
 
-/** Null if there is none. Throws 36207 if a view has its name. */
+/** Its CREATE statement, or null if there is none. Throws 36207 if a view has its name. */
+export async function showTargetTable(target: Target, route: Route, signal: AbortSignal): Promise<string | null> {
+  try {
+    const text = tableText(await target.queryTable(`SHOW CREATE TABLE ${targetName(route)}`, signal));
+    if (text === null) throw dmErrors.viewInTheWay([quoteTable(route.schema, route.table)]);
+    return shownTable(text);
+  } catch (error) {
+    if (isMissingTable(error)) return null;
+    throw error;
+  }
+}
+
+/** The same, parsed. */
 export async function readTargetTable(
   target: Target,
   route: Route,
   signal: AbortSignal,
 ): Promise<Pick<SourceDefinition, "definition" | "create"> | null> {
-  try {
-    const text = tableText(await target.queryTable(`SHOW CREATE TABLE ${targetName(route)}`, signal));
-    if (text === null) throw dmErrors.viewInTheWay([quoteTable(route.schema, route.table)]);
-    const create = shownTable(text);
-    return { definition: parseCreateTable(create, { schema: route.schema, flavor: target.flavor }), create };
-  } catch (error) {
-    if (isMissingTable(error)) return null;
-    throw error;
-  }
+  const create = await showTargetTable(target, route, signal);
+  return create === null ? null : { definition: parseCreateTable(create, { schema: route.schema, flavor: target.flavor }), create };
 }
