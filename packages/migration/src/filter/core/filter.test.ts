@@ -10,6 +10,12 @@ describe("name patterns", () => {
   test.each([
     ["shop", "shop", true],
     ["shop", "Shop", true],
+    ["İller", "iller", true],
+    ["?ller", "İller", true],
+    ["ΟΔΟΣ", "οδοσ", true],
+    ["ΟΔΟΣ", "οδος", true],
+    ["ΟΔΟΣ*", "ΟΔΟΣΑ", true],
+    ["straße", "STRAẞE", true],
     ["shop*", "shop_1", true],
     ["shop*", "shop", true],
     ["sho?", "shop", true],
