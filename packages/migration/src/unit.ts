@@ -24,8 +24,8 @@ export interface Unit extends AsyncDisposable {
   status(): UnitStatus;
 }
 
-/** Resolves when a throttled unit may continue. */
-export type Pace = (signal: AbortSignal) => Promise<void>;
+/** Resolves when a throttled unit may continue. `holdsLocks` says that it has a snapshot open in the source. */
+export type Pace = (signal: AbortSignal, holdsLocks?: boolean) => Promise<void>;
 
 /** 64-bit counters are bigint or number here; the wire layer prints them as the protocol says. */
 export type UnitStatus =

@@ -378,7 +378,7 @@ class CopyUnit implements Unit {
   async #work(run: CopyRun, take: () => NextWork<CopyTable>, admit: Admission, signal: AbortSignal): Promise<void> {
     await using link = new SourceLink(this.#world, this.#config.from, signal, admit);
     for (;;) {
-      await this.#options.pace?.(signal);
+      await this.#options.pace?.(signal, this.#isOpening);
       if (this.#stopping) return;
       const next = take();
       if (next.kind === "done" && !this.#isOpening) return;

@@ -1,17 +1,22 @@
 /** Holds a unit back while its source or target is busy. A check that cannot be made holds it too: silence may be overload. */
 import { unlessAborted, type World } from "@skein/base";
 import type { SubtaskConfig, ThrottleConfig } from "../config/subtask-config.ts";
-import type { Blocker } from "../unit.ts";
+import type { Blocker, Pace } from "../unit.ts";
 import { Probe } from "./servers.ts";
 
 const checkMs = 250;
+const lockWaitsQuery = `SELECT 1 FROM information_schema.PROCESSLIST
+  WHERE TIME >= 1 AND STATE REGEXP '^Waiting for (table|schema) (metadata lock|level lock|flush)' LIMIT 1`;
 
 export class Throttle {
   readonly #world: World;
   readonly #config: SubtaskConfig;
   readonly #limits: ThrottleConfig;
   #reason: string | null = "the servers have not been checked yet";
-  #cleared = Promise.withResolvers<void>();
+  #checked = Promise.withResolvers<void>();
+  #holdsBackSnapshot = false;
+  /** They may be waiting for the snapshot, and they count as running, so holding it back could keep the source busy for good. */
+  #hasLockWaits = false;
   #isReleased = false;
 
   constructor(world: World, config: SubtaskConfig, limits: ThrottleConfig) {
@@ -29,14 +34,18 @@ export class Throttle {
     return { what: `throttled: ${this.#reason}`, nextStep: "Wait, or change `throttle` in the task file and run `dmctl update-task`." };
   }
 
-  readonly pace = async (signal: AbortSignal): Promise<void> => {
-    if (this.isHolding) await unlessAborted(this.#cleared.promise, signal);
+  readonly pace: Pace = async (signal, holdsLocks = false) => {
+    while (this.isHolding) {
+      if (holdsLocks && this.#hasLockWaits) return;
+      this.#holdsBackSnapshot ||= holdsLocks;
+      await unlessAborted(this.#checked.promise, signal);
+    }
   };
 
   /** Lets a unit that is stopping reach its checkpoint. */
   release(): void {
     this.#isReleased = true;
-    this.#cleared.resolve();
+    this.#checked.resolve();
   }
 
   async watch(signal: AbortSignal): Promise<void> {
@@ -44,10 +53,12 @@ export class Throttle {
     using target = new Probe(this.#world, this.#config.to);
     for (;;) {
       this.#reason = (await this.#objection("source", source, signal)) ?? (await this.#objection("target", target, signal));
-      if (this.#reason === null) {
-        this.#cleared.resolve();
-        this.#cleared = Promise.withResolvers();
-      }
+      const matters = this.#reason !== null && (this.#holdsBackSnapshot || this.#hasLockWaits);
+      const waits = matters ? await source.ask(lockWaitsQuery, signal) : [];
+      this.#hasLockWaits = !(waits instanceof Error) && waits.length > 0;
+      this.#holdsBackSnapshot = false;
+      this.#checked.resolve();
+      this.#checked = Promise.withResolvers();
       await this.#world.clock.sleep(checkMs, signal);
     }
   }

@@ -137,7 +137,7 @@ class DumpUnit implements Unit {
     for (const connection of snapshot.connections) {
       group.spawn(async (inner) => {
         for (let table = waiting.shift(); table !== undefined; table = waiting.shift()) {
-          await this.#pace?.(inner);
+          await this.#pace?.(inner, true);
           await this.#dumpTable(connection, claim, table, asked, where, inner);
           this.#completed++;
         }
