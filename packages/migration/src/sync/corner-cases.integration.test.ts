@@ -241,6 +241,15 @@ test.each([
   check(mariadb, other, { copied: "CREATE TABLE t (v INT); INSERT INTO t VALUES (1), (2), (3)", logged }),
 );
 
+test.each(["to MySQL", "to MariaDB"])("a statement that ends with a zero byte arrives, %s", async (way) => {
+  const [source, target] = way === "to MySQL" ? [mariadb, mysql] : [mysql8, other];
+  const config = await prepare(source, target, { copied: "DO 0", logged: "CREATE TABLE t (v INT)\0" });
+  await source.sql("ALTER TABLE d.t ADD w INT\0");
+  await source.sql("INSERT d.t VALUES (1, 2)");
+  await catchUp(config);
+  expect(await expectEqual(source, target, "d")).toBe(1);
+});
+
 test("the zero of a YEAR(2) is not the year 2000", async () => {
   const logged = "SET sql_mode = ''; INSERT INTO t VALUES (2000), (1900)";
   await check(mariadb, other, { copied: "CREATE TABLE t (y YEAR(2), UNIQUE (y))", logged });

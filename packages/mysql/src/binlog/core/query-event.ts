@@ -75,7 +75,9 @@ export function parseQuery(body: Buffer, expand: ((bytes: Buffer) => Buffer) | n
   const schema = body.toString("utf8", schemaAt, schemaAt + schemaLength);
   reader.skip(1);
   const rest = body.subarray(reader.offset);
-  const sqlBytes = expand === null ? rest : expand(rest);
+  const logged = expand === null ? rest : expand(rest);
+  // Servers accept and log the terminator of a C string, which mariadb-slap sends.
+  const sqlBytes = logged.at(-1) === 0 ? logged.subarray(0, -1) : logged;
   const charset = session.clientCollation === null ? null : charsetOfCollation(session.clientCollation);
   const sql = decodeText(sqlBytes, charset);
   return { ...session, schema, sql, sqlBytes, errorCode, executionSeconds, threadId, role: isAnnounced ? "announced" : roleOf(sql) };
