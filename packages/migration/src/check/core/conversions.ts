@@ -207,11 +207,12 @@ class Walk {
     return result === "float" && (name === "%" || name === "mod") ? this.#unknown() : result;
   }
 
-  /** MySQL 8.0 rounds the fraction away if it is compared with text. */
+  /** MySQL 8.0 rounds the fraction away if it is compared with text, and finds no date in a result that is such text. */
   #nullIf(args: readonly Ast.Expression[]): Kind {
     const kinds = this.#kinds(args);
     const kind = this.#compare(args, kinds);
-    if (kind === "fraction" && kinds.has("formatted")) this.#differsEverywhere();
+    const returnsText = moments.includes(kind) && this.#kinds(args.slice(0, 1)).has("formatted");
+    if (returnsText || (kind === "fraction" && kinds.has("formatted"))) this.#differsEverywhere();
     return kind;
   }
 

@@ -194,6 +194,8 @@ test.each([
   ["JSON AS (json_object(_utf8mb4'a', `n`))", 0],
   ["POLYGON AS (st_buffer(point(`n`, `n`), 1))", 1],
   ["DATE AS (cast(nullif(cast(`d` as datetime(6)), _utf8mb4'1970-01-01') as date))", 1],
+  ["DATE AS (cast(nullif(_utf8mb4'2021-01-01', `d`) as date))", 1],
+  ["DATE AS (cast(nullif(`d`, _utf8mb4'2021-01-01') as date))", 0],
   ["DATE AS (`t` - interval 1 day)", 1],
   ["DATE AS (`t` + interval 1 day)", 0],
   ["TEXT AS (md5(`n` * `n`))", 1],
