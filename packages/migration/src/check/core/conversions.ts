@@ -109,7 +109,8 @@ export function conversionsOf({ type, generated }: Computed, columns: readonly C
   } catch (error) {
     if (!(error instanceof ExpressionError)) throw error;
     const parsesDates = moments.includes(kindOfType(type));
-    return { arePortable: false, parsesDates, dependsOnVersion: false, comparesByDefault: false, computesFormat: false };
+    const dependsOnVersion = /\b(?:locate|instr|position|find_in_set|insert|[lr]pad)\(/i.test(generated?.expression ?? "");
+    return { arePortable: false, parsesDates, dependsOnVersion, comparesByDefault: false, computesFormat: false };
   }
   return walk;
 }
@@ -203,16 +204,17 @@ class Walk {
     const kinds = args.map((arg) => this.#kind(arg));
     const result = kinds.includes("float") ? "float" : kinds.every((kind) => kind === "integer") ? "integer" : "computed";
     for (const kind of kinds) this.#convert(kind, result);
-    // Only MySQL keeps the sign of a remainder that is zero.
-    return result === "float" && (name === "%" || name === "mod") ? this.#unknown() : result;
+    // The families disagree on the sign of a remainder that is zero.
+    return result !== "integer" && (name === "%" || name === "mod") ? this.#unknown() : result;
   }
 
-  /** MySQL 8.0 rounds the fraction away if it is compared with text, and finds no date in a result that is such text. */
+  /** MySQL 8.0 reads the result as the type that it is compared with. That is harmless only for whole seconds beside a constant. */
   #nullIf(args: readonly Ast.Expression[]): Kind {
     const kinds = this.#kinds(args);
     const kind = this.#compare(args, kinds);
-    const returnsText = moments.includes(kind) && this.#kinds(args.slice(0, 1)).has("formatted");
-    if (returnsText || (kind === "fraction" && kinds.has("formatted"))) this.#differsEverywhere();
+    const [first, second] = kinds;
+    const isUsual = args[0]?.kind !== "literal" && (second === undefined || (first !== "fraction" && second === "formatted"));
+    if (!isUsual && [...moments, "time" as const].some((each) => kinds.has(each))) this.#differsEverywhere();
     return kind;
   }
 
