@@ -23,7 +23,7 @@ test("the way back needs their columns on the old side, and leaves the rows ther
   await target.sql("ALTER TABLE store.log ADD extra INT");
   expect(await dmctl("cutover t --allow-skipped --dry-run")).toMatch(/code=43106.*`log` has columns that the source lacks/);
   await target.sql("ALTER TABLE store.log DROP extra");
-  expect(await dmctl("cutover t --allow-skipped", "true")).toContain("Verdict: equal");
+  expect(await dmctl("cutover t --allow-skipped", "true")).toMatch(/only the old side has, in `store`.`log`.*Verdict: equal/s);
 
   await target.sql("INSERT store.log VALUES (3, 'new')");
   expect(await dmctl("validation repair t-back --all-rows")).not.toContain("--apply");

@@ -64,6 +64,9 @@ export async function checkWayBack(
     say(
       `Warning: the way back may cascade into these tables, which were not migrated, or stop at them. Drop their foreign keys: ${children}.`,
     );
+  const filtered = request.back ? "" : (await filteredOnNewSide(run, pairings, signal)).join(", ");
+  if (filtered !== "")
+    say(`Warning: the way back has no filters, so DROP or TRUNCATE can remove rows that only the old side has, in ${filtered}.`);
   const leftOut = request.back ? leftOutOnReturn(storedForward(run), pairings).join(", ") : "";
   if (leftOut !== "") say(`Warning: these tables are outside the block-allow list, so their later changes are not replicated: ${leftOut}.`);
   warnOfOtherWaysBack(run, pairings);
@@ -201,6 +204,13 @@ function whyNameTaken(run: RunContext): string | null {
   const toml = state.sources.get(source);
   const { host, port } = toml === undefined ? to : sourceFromToml(toml).from;
   return host === to.host && port === to.port ? null : `another server is registered as source ${source}`;
+}
+
+/** The way back leaves out those that the new side lacks. */
+async function filteredOnNewSide({ servers }: RunContext, pairings: readonly Pairing[], signal: AbortSignal): Promise<string[]> {
+  const ids: string[] = [];
+  for (const { id, target, isSkipped } of pairings) if (isSkipped && (await readTable(servers, target, signal)) !== null) ids.push(id);
+  return ids;
 }
 
 /** A table that is not compared has no plan that would show it. */
