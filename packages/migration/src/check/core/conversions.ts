@@ -98,6 +98,8 @@ const withoutArguments: readonly (readonly [RegExp, Kind])[] = [
 /** The other functions give their text the session's collation. */
 const keepsCollation =
   /^(?:concat(?:_ws)?|lower|upper|[lu]case|[lr]?trim|replace|reverse|left|right|mid|insert|[lr]pad|(?:substr|json_|regexp_)\w*|if|ifnull|nullif|coalesce)$/;
+/** MySQL 8.0 finds only text with as many bytes as it looks for, inserts beyond the end, and pads with nothing to an empty string. */
+const changedTextCall = /\b(?:locate|instr|position|find_in_set|insert|[lr]pad)\(/i;
 const numericCalls = /^(?:abs|ceil|ceiling|floor|mod|round|sign|truncate)$/;
 const needsValidDate = /^(?:date_add|date_sub|datediff|to_days|dayofweek|dayofyear|weekday|week|dayname)$/;
 const otherDateCalls = /^(?:str_to_date|last_day|timestamp|timestampdiff|yearweek|weekofyear|to_seconds|convert_tz)$/;
@@ -109,7 +111,7 @@ export function conversionsOf({ type, generated }: Computed, columns: readonly C
   } catch (error) {
     if (!(error instanceof ExpressionError)) throw error;
     const parsesDates = moments.includes(kindOfType(type));
-    const dependsOnVersion = /\b(?:locate|instr|position|find_in_set|insert|[lr]pad)\(/i.test(generated?.expression ?? "");
+    const dependsOnVersion = changedTextCall.test(generated?.expression ?? "");
     return { arePortable: false, parsesDates, dependsOnVersion, comparesByDefault: false, computesFormat: false };
   }
   return walk;
@@ -345,12 +347,9 @@ function mixesTimes(name: string, kinds: readonly Kind[]): boolean {
   return (second !== "time" && second !== "formatted") || (name !== "timestamp" && first !== "time");
 }
 
-/** MySQL 8.0 finds only text with as many bytes as it looks for, inserts beyond the end, and pads with nothing to an empty string. */
 function isChangedTextCall(name: string, [, , padding]: readonly Ast.Expression[]): boolean {
-  return (
-    /^(?:locate|instr|position|find_in_set|insert)$/.test(name) ||
-    (/^[lr]pad$/.test(name) && (padding?.kind !== "literal" || padding.value === ""))
-  );
+  const padsWithSomething = name.endsWith("pad") && padding?.kind === "literal" && padding.value !== "";
+  return changedTextCall.test(`${name}(`) && !padsWithSomething;
 }
 
 /** Only MySQL applies bit operators to bytes. */

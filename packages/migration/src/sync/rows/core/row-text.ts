@@ -56,10 +56,10 @@ function sameBytes(column: PlanColumn, row: Row): ByteString {
 
 /** The key, or every logged column if the table or the row image has none. */
 export function whereText(plan: TablePlan, row: Row, large: LargeValues | null = null): ByteString {
-  const key = hasKey(plan, row) ? plan.key : null;
-  const columns = key?.map((part) => plan.columns[part] as PlanColumn) ?? plan.matchedColumns.filter((column) => isKnown(column, row));
   // Rows that consist of generated columns are all alike.
   if (plan.columns.length === 0) return "TRUE";
+  const key = hasKey(plan, row) ? plan.key : null;
+  const columns = key?.map((part) => plan.columns[part] as PlanColumn) ?? plan.matchedColumns.filter((column) => isKnown(column, row));
   const comparesBytes = key === null || plan.hasStricterKey;
   const condition = columns
     .map((column) => {
