@@ -250,6 +250,17 @@ test.each(["to MySQL", "to MariaDB"])("a statement that ends with a zero byte ar
   expect(await expectEqual(source, target, "d")).toBe(1);
 });
 
+describe.each(["", "pessimistic", "optimistic"] as const)("with shard-mode '%s'", (shardMode) => {
+  test.each(["to MySQL", "to MariaDB"])("the partitions of a table that does not exist yet are maintained, %s", async (way) => {
+    const target = way === "to MySQL" ? mysql : other;
+    const logged = `ALTER TABLE t ANALYZE PARTITION ALL; ALTER TABLE IF EXISTS u REPAIR PARTITION ALL; CREATE TABLE u (id INT PRIMARY KEY);
+      CREATE TABLE IF NOT EXISTS t (id INT PRIMARY KEY, origin CHAR(3), goal CHAR(3)); INSERT t VALUES (1, 'OSL', 'LIS');
+      ALTER TABLE t MODIFY goal CHAR(3) AFTER id`;
+    await catchUp({ ...(await prepare(mariadb, target, { copied: "DO 0", logged })), shardMode });
+    expect(await target.sql("SELECT origin, goal FROM d.t")).toEqual([{ origin: "OSL", goal: "LIS" }]);
+  });
+});
+
 test("the zero of a YEAR(2) is not the year 2000", async () => {
   const logged = "SET sql_mode = ''; INSERT INTO t VALUES (2000), (1900)";
   await check(mariadb, other, { copied: "CREATE TABLE t (y YEAR(2), UNIQUE (y))", logged });

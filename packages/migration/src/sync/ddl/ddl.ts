@@ -116,6 +116,7 @@ export class DdlHandler {
     this.#isReady = false;
     const { outline } = logged;
     if (outline !== null && temporary.changes(outline, event)) return nothingDone;
+    if (altered !== undefined && (await this.#maintainsNothing(altered, logged, signal))) return nothingDone;
     // Also if a filter or an operator keeps the statement from the target.
     if (outline !== null && treatmentOf(outline).kind === "follow") {
       definitions.mark(concernedNames(outline, event.schema));
@@ -145,6 +146,15 @@ export class DdlHandler {
     else if (outline?.what.endsWith("database") === true) this.#charsets.follow(outline.names[0]?.schema ?? event.schema, null);
     if (outcome.executed === 0 || shards !== null) return outcome;
     return merge([outcome, { ...nothingDone, changes: await followReplacedIndexes(this.#options, outcome.changes, event, signal) }]);
+  }
+
+  /** Servers log ANALYZE PARTITION and its like for a missing table. Tracking that would take the structure of a later one. */
+  async #maintainsNothing(table: PlaceName, logged: LoggedDdl, signal: AbortSignal): Promise<boolean> {
+    const { tables } = this.#options;
+    if (!tables.isWanted(table.schema, table.name) || tables.current(table.schema, table.name) !== null) return false;
+    const [alter] = logged.tryStatements() ?? [];
+    const maintains = alter?.kind === "alterTable" && alter.changes[0]?.kind === "maintainPartition";
+    return maintains && !(await this.#readBack.isThere(table, signal));
   }
 
   async #restoreKeys(outline: StatementOutline, { schema: current, end }: QueryEvent, signal: AbortSignal): Promise<void> {
