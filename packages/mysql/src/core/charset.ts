@@ -1,4 +1,6 @@
 /** Character sets by the collation ids that the protocol and the binlog carry, and decoding of the ones that names are written in. */
+import { corrections, upperHalves } from "./charset-tables.ts";
+import { decodeKorean } from "./korean.ts";
 import type { ByteString } from "./value.ts";
 
 const idsOfCharset: Readonly<Record<string, readonly number[]>> = {
@@ -82,7 +84,7 @@ export function charsetOfCollation(id: number): string | null {
   return ranges.find(([first, last]) => first <= plain && plain <= last)?.[2] ?? null;
 }
 
-/** Names of the same sets in the WHATWG encoding standard; those that are missing there stay undecoded. */
+/** Names of the same sets in the WHATWG encoding standard. */
 const encodings: Readonly<Record<string, string>> = {
   big5: "big5",
   cp1250: "windows-1250",
@@ -92,7 +94,6 @@ const encodings: Readonly<Record<string, string>> = {
   cp866: "ibm866",
   cp932: "shift_jis",
   eucjpms: "euc-jp",
-  euckr: "euc-kr",
   gb18030: "gb18030",
   gb2312: "gbk",
   gbk: "gbk",
@@ -116,8 +117,12 @@ const encodings: Readonly<Record<string, string>> = {
 /** Bytes in a charset as text; a charset that cannot be decoded here is read as UTF-8, which is right for its ASCII part. */
 export function decodeText(bytes: Uint8Array, charset: string | null): string {
   const buffer = Buffer.from(bytes.buffer, bytes.byteOffset, bytes.byteLength);
-  const encoding = charset === null ? undefined : encodings[charset];
-  if (encoding !== undefined) return new TextDecoder(encoding, { ignoreBOM: true }).decode(bytes);
+  if (charset === null) return buffer.toString("utf8");
+  const [encoding, upperHalf] = [encodings[charset], upperHalves[charset]];
+  if (encoding !== undefined) return corrected(new TextDecoder(encoding, { ignoreBOM: true }).decode(bytes), charset);
+  if (upperHalf !== undefined)
+    return buffer.toString("latin1").replace(/\P{ASCII}/gu, (byte) => upperHalf.charAt(byte.charCodeAt(0) - 0x80));
+  if (charset === "euckr") return decodeKorean(buffer);
   if (charset === "utf32") {
     let text = "";
     for (let at = 0; at + 4 <= buffer.length; at += 4) {
@@ -127,6 +132,12 @@ export function decodeText(bytes: Uint8Array, charset: string | null): string {
     return text;
   }
   return buffer.toString("utf8");
+}
+
+function corrected(text: string, charset: string): string {
+  const [decoded, meant] = corrections[charset] ?? [];
+  if (decoded === undefined || meant === undefined) return text;
+  return text.replace(/[^ -~]/g, (character) => meant[decoded.indexOf(character)] ?? character);
 }
 
 /** UTF-8 bytes of a text, a character each. */
