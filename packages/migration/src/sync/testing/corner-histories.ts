@@ -10,6 +10,10 @@ const thirtyTimes = (change: string) => `ALTER TABLE t ${Array.from({ length: 30
 const addWide = thirtyTimes("ADD a# VARCHAR(255) NOT NULL DEFAULT (REPEAT('a', 255))");
 
 export const withinMariadb: Record<string, History> = {
+  "ALTER IGNORE shortens a value that a later row has again": {
+    copied: "CREATE TABLE t (s VARCHAR(9)); INSERT t VALUES ('abcdef')",
+    logged: "ALTER IGNORE TABLE t MODIFY s VARCHAR(3); ALTER TABLE t MODIFY s VARCHAR(9); INSERT t VALUES ('abcdef')",
+  },
   "the collation takes two members for the same": {
     copied:
       "SET sql_mode = ''; CREATE TABLE t (id INT PRIMARY KEY, e ENUM('Masse', 'Maße') COLLATE utf8mb4_unicode_ci); INSERT t VALUES (1, 2)",

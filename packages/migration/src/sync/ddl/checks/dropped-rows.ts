@@ -28,10 +28,13 @@ export async function watchDroppedRows(
   const before = await inTarget();
   return async () => {
     const kept = await inTarget();
-    const dropped = [...before].filter((digest) => !kept.has(digest));
-    if (dropped.length === 0) return;
+    // Values that were only converted have other digests too.
+    if (kept.length === before.length && before.length < comparedRowsMax) return;
+    const dropped = new Set(before);
+    for (const digest of kept) dropped.delete(digest);
+    if (dropped.size === 0) return;
     const inSource = await digests((await source()).query(digestsOf(table.schema, table.name), signal));
-    if (!dropped.some((digest) => inSource.has(digest))) return;
+    if (!inSource.some((digest) => dropped.has(digest))) return;
     throw dmErrors.ddlJob(
       [`ALTER IGNORE TABLE ${table.schema}.${table.name}`],
       new Error(
@@ -42,11 +45,11 @@ export async function watchDroppedRows(
 }
 
 /** Empty if the table has other columns or another name by now. */
-async function digests(answer: Promise<{ readonly rows: readonly (readonly unknown[])[] }>): Promise<Set<unknown>> {
+async function digests(answer: Promise<{ readonly rows: readonly (readonly unknown[])[] }>): Promise<unknown[]> {
   try {
-    return new Set((await answer).rows.map(([digest]) => digest));
+    return (await answer).rows.map(([digest]) => digest);
   } catch (error) {
-    if (isMissingTable(error) || isMissingColumn(error)) return new Set();
+    if (isMissingTable(error) || isMissingColumn(error)) return [];
     throw error;
   }
 }
