@@ -7,6 +7,10 @@ import { createRouter } from "./router.ts";
 import { createTableFilter } from "./table-filter.ts";
 
 describe("name patterns", () => {
+  test.each(["z[9-0]", "z[Z-a]"])("%s has a range that is backwards when case is ignored", (pattern) => {
+    expect(() => compilePattern(pattern, false)).toThrow(PatternError);
+  });
+
   test.each([
     ["shop", "shop", true],
     ["shop", "Shop", true],

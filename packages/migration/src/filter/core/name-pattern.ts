@@ -30,8 +30,17 @@ export function compilePattern(text: string, caseSensitive: boolean): NamePatter
   }
   const folded = fold(text);
   if (!/[*?[]/.test(folded)) return { text, matches: (name) => fold(name) === folded };
-  const regexp = new RegExp(`^${wildcardSource(folded)}$`, "su");
+  const regexp = wildcardRegExp(folded);
   return { text, matches: (name) => name.length <= nameLengthMax && regexp.test(fold(name)) };
+}
+
+function wildcardRegExp(text: string): RegExp {
+  const source = wildcardSource(text);
+  try {
+    return new RegExp(`^${source}$`, "su");
+  } catch (cause) {
+    throw new PatternError(`a range in brackets ends before it begins: ${text}`, { cause });
+  }
 }
 
 function wildcardSource(text: string): string {
