@@ -24,6 +24,13 @@ test.each(["other", "mysql8"] as const)("a table with an umlaut is changed from 
   expect(await target.sql("SELECT id, v FROM d.aufträge")).toEqual([{ id: "3", v: "30" }]);
 });
 
+test("a name that is logged with the wrong charset stops the task", async () => {
+  const config = await prepare(servers.mariadb, servers.other, { copied: "CREATE TABLE aufträge SELECT 1 id", logged: "DO 0" });
+  await using session = await openConnection(world, endpointOf(config.from), { mode: "bytes" });
+  await session.executeAll(["SET NAMES latin1", "PREPARE s FROM 'TRUNCATE d.auftr\u00e4ge'", "SET NAMES utf8mb4", "EXECUTE s"]);
+  await expect(catchUp(config)).rejects.toThrow(/36061.*cannot be read in the charset/);
+});
+
 test.each(["mariadb", "mysql8"] as const)("characters of up to two bytes are decoded as %s converts them", async (name) => {
   const server = servers[name];
   const bytes = Array.from({ length: 256 }, (_, byte) => `(CHAR(${byte}))`);
@@ -36,7 +43,7 @@ test.each(["mariadb", "mysql8"] as const)("characters of up to two bytes are dec
     const converted = `HEX(CONVERT(CONVERT(b USING ${charset}) USING utf8mb4))`;
     for (const { code, text } of await server.sql(`SELECT HEX(b) code, ${converted} text FROM codes.two WHERE LENGTH(b) <= ${length}`)) {
       const meant = Buffer.from(text ?? "", "hex").toString();
-      const isAssigned = /^[^?\ufffd\p{Private_Use}\u0080-\u009f]$/u.test(meant);
+      const isAssigned = /^[^?\ufffd\p{Private_Use}]$/u.test(meant);
       if (isAssigned && decodeText(Buffer.from(code ?? "", "hex"), charset) !== meant) wrong.push(`${charset} ${code}`);
     }
   }

@@ -35,6 +35,7 @@ import {
   warnOfPresentColumns,
 } from "./checks/shared-tables.ts";
 import { refuseViewInTheWay } from "./checks/target-views.ts";
+import { refuseUnreadableName } from "./checks/unreadable-names.ts";
 import type { SessionDefaults } from "./core/ddl-session.ts";
 import { type DdlWay, ddlWay } from "./core/ddl-way.ts";
 import { isIgnored, judgeSequences } from "./core/judge-statement.ts";
@@ -290,6 +291,7 @@ export class DdlHandler {
     const { tables, filter, log } = this.#options;
     const { event, sqlMode } = logged;
     const sql = excerpt(event.sql);
+    refuseUnreadableName(outline, event, sql);
     const names = concernedNames(outline, event.schema);
     const database = names.length === 0 ? (outline.names[0]?.schema ?? event.schema) : null;
     if (database !== null && (isSystemSchema(database) || !filter.schemaAllowed(database))) return nothingDone;
