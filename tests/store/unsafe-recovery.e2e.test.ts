@@ -17,6 +17,7 @@ const hex = (text: string) => Buffer.from(text).toString("hex").toUpperCase();
 interface RegionJson {
   readonly id: number;
   readonly start_key: string;
+  readonly end_key: string;
   readonly peers: readonly { readonly store_id: number; readonly role_name: string }[];
   readonly pending_peers?: readonly unknown[];
 }
@@ -172,6 +173,7 @@ test.concurrent("the survivor missed splits, and others are in flight with merge
     pdConfig: '[pd-server]\nkey-type = "raw"\n',
   });
   const { cluster, client } = opened;
+  expect((await regionsOf(cluster)).flatMap(({ peers }) => peers.map(({ role_name }) => role_name))).toEqual(["Voter", "Voter", "Voter"]);
   const failed = (await storeIdsOf(opened)).slice(0, 2);
   const raw = client.raw();
   const keys = Array.from({ length: 40 }, (_, at) => bytes(`k${10 + at}`));
@@ -184,9 +186,12 @@ test.concurrent("the survivor missed splits, and others are in flight with merge
   await vi.waitUntil(async () => (await regionsOf(cluster)).length === 21, patience);
   const regions = (await regionsOf(cluster)).toSorted((a, b) => a.start_key.localeCompare(b.start_key));
   const survivor = cluster.find("store-3");
-  await vi.waitFor(async () => {
-    expect(JSON.parse((await httpCall(world, survivor.statusAddress, "GET", "/debug/state")).text)).toHaveProperty("regions", 21);
-  }, patience);
+  // A vote request creates an empty replica. It has a range only when the split, and so every write before it, is applied.
+  for (const { id, start_key, end_key } of regions)
+    await vi.waitFor(async () => {
+      const { text } = await httpCall(world, survivor.statusAddress, "GET", `/region/${id}`);
+      expect(JSON.parse(text)).toMatchObject({ start_key, end_key });
+    }, patience);
 
   const operate = (operator: object) => cluster.post(`${api}/operators`, operator);
   for (const at of [1, 4, 7, 10, 13]) {

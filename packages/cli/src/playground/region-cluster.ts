@@ -72,7 +72,7 @@ export interface RegionCluster extends AsyncDisposable {
   ask(path: string, signal?: AbortSignal): Promise<unknown>;
   /** Sends JSON; gives status and text of the first pd-server that answers. */
   post(path: string, body: unknown): Promise<{ readonly status: number; readonly text: string }>;
-  /** Waits until the stores are Up and the first region has its replicas. */
+  /** Waits until the stores are Up and every region has a leader and replicas that hold its data. */
   untilReady(signal?: AbortSignal): Promise<void>;
   /** The tail of every log, for error messages. */
   logs(lines?: number): Promise<string>;
@@ -287,21 +287,31 @@ class Cluster implements RegionCluster {
       signal?.throwIfAborted();
       const stores = (await this.ask("/pd/api/v1/stores", signal)) as { stores?: { store: { state_name: string } }[] } | null;
       const up = stores?.stores?.filter(({ store }) => store.state_name === "Up").length ?? 0;
-      if (up >= this.stores.length) {
-        const regions = (await this.ask("/pd/api/v1/regions", signal)) as {
-          regions?: { peers?: unknown[]; leader?: { id?: number } }[];
-        } | null;
-        const replicas = Math.min(3, this.stores.length);
-        const isReady = ({ peers, leader }: { peers?: unknown[]; leader?: { id?: number } }) =>
-          (peers?.length ?? 0) >= replicas && (leader?.id ?? 0) > 0;
-        if ((regions?.regions?.length ?? 0) > 0 && regions?.regions?.every(isReady) === true) return;
-      }
+      if (up >= this.stores.length && (await this.#isReplicated(signal))) return;
       for (const each of this.processes)
         if (each.state === "dead") throw new Error(`${each.name} exited unexpectedly\n${await this.logs()}`);
       if (this.#world.clock.monotonicMs() > endMs)
         throw new Error(`the cluster was not ready within ${readyTimeoutMs / 1000} s\n${await this.logs()}`);
       await this.#world.clock.sleep(100, signal); // there is no event to wait for
     }
+  }
+
+  async #isReplicated(signal?: AbortSignal): Promise<boolean> {
+    const answer = (await this.ask("/pd/api/v1/regions", signal)) as {
+      regions?: { peers?: { role_name: string }[]; leader?: { id?: number } }[];
+    } | null;
+    const regions = answer?.regions ?? [];
+    const operators = await this.ask("/pd/api/v1/operators", signal);
+    // A new replica is an empty learner until its operator promotes it. One that no operator works on is what the rules ask for.
+    const areLearnersFinal = Array.isArray(operators) && operators.length === 0;
+    const replicas = Math.min(3, this.stores.length);
+    return (
+      regions.length > 0 &&
+      regions.every(
+        ({ peers = [], leader }) =>
+          (leader?.id ?? 0) > 0 && peers.filter(({ role_name }) => areLearnersFinal || role_name !== "Learner").length >= replicas,
+      )
+    );
   }
 
   async logs(lines = 15): Promise<string> {
