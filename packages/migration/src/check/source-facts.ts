@@ -2,6 +2,7 @@
 
 import { causeText, isCodedError, type World } from "@skein/base";
 import {
+  anyCase,
   type Connection,
   MysqlConnectionError,
   MysqlServerError,
@@ -77,7 +78,7 @@ export async function readSource(subtask: SubtaskConfig, connection: Connection,
   if (!subtask.caseSensitive) {
     const seen = new Map<string, string>();
     for (const { schema, table } of names) {
-      const key = `${schema.toLowerCase()}\0${table.toLowerCase()}`;
+      const key = anyCase(`${schema}\0${table}`);
       const other = seen.get(key);
       if (other !== undefined) throw dmErrors.sameTableNames([[other, quoteTable(schema, table)]]);
       seen.set(key, quoteTable(schema, table));

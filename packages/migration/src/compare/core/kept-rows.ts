@@ -1,4 +1,5 @@
 /** Why a table of the target may be meant to have rows that no source has. The target may hold their only copy. */
+import { anyCase } from "@skein/mysql";
 import type { SubtaskConfig } from "../../config/subtask-config.ts";
 import { isPlainName } from "../../filter/core/name-pattern.ts";
 import type { Pairing } from "../catalog.ts";
@@ -11,7 +12,7 @@ export function keptRowsOf(subtasks: readonly SubtaskConfig[], departed: readonl
   // Kept rows leave the filtered table when it is renamed, and stay in its children when their keys are dropped.
   const hasFilters = subtasks.some(({ filters, expressionFilters }) => filters.length + expressionFilters.length > 0);
   const routes = subtasks.flatMap((config) => (onlyRenamesSchemas(config) ? [] : config.routes));
-  const fits = (routed: string, name: string) => routed === "" || routed.toLowerCase() === name.toLowerCase();
+  const fits = (routed: string, name: string) => routed === "" || anyCase(routed) === anyCase(name);
   return ({ sources, target }) => {
     if (departed.length > 0) return `they may be those of source ${departed.join(" or ")}, which has left the task`;
     if (hasFilters) return "a filter may have kept them";

@@ -1,5 +1,5 @@
 /** Which of a source's tables are compared, and with what. */
-import { quoteTable } from "@skein/mysql";
+import { anyCase, quoteTable } from "@skein/mysql";
 import type { SubtaskConfig } from "../../config/subtask-config.ts";
 import { whereOf } from "../../copy/core/extra-args.ts";
 import { createEventFilter, rowEvents } from "../../filter/core/event-filter.ts";
@@ -24,7 +24,7 @@ export function scopeOfTask(config: SubtaskConfig, { ignoresSurplus = false } = 
   const { filter: tables, router } = selectionOf(config);
   const events = createEventFilter(config.filters, config);
   const online = createOnlineTables(config.shadowTableRules, config.trashTableRules);
-  const isSame = (a: string, b: string) => (config.caseSensitive ? a === b : a.toLowerCase() === b.toLowerCase());
+  const isSame = (a: string, b: string) => (config.caseSensitive ? a === b : anyCase(a) === anyCase(b));
   const isFor = (rule: { schema: string; table: string }, schema: string, table: string) =>
     isSame(rule.schema, schema) && isSame(rule.table, table);
   const copiesSome = whereOf(config) !== "";

@@ -316,3 +316,9 @@ describe("the groups of events", () => {
     expect([taken("incompatible ddl changes", sql), taken("all ddl", sql), taken("all", sql)]).toEqual([false, true, true]);
   });
 });
+
+test("a pattern finds a table that the statement spells with a capital İ", () => {
+  const rule = { schemaPattern: "", tablePattern: "", events: [], sqlPatterns: ["^TRUNCATE TABLE il$"], action: "Ignore" as const };
+  const event = { schema: "s", table: "il", eventType: "", sql: "TRUNCATE TABLE İL" } as const;
+  expect(createEventFilter([rule], { caseSensitive: false }).decide(event)).toBe("ignore");
+});

@@ -2,14 +2,14 @@
  * The texts on which an `sql-pattern` is tried. Its author has one spelling in mind, but frameworks quote names and put comments first,
  * and servers log `DROP TABLE` and `CREATE TABLE … SELECT` in their own words.
  */
-import { quoteIdentifier, quoteTable } from "@skein/mysql";
+import { anyCase, quoteIdentifier, quoteTable } from "@skein/mysql";
 
 /** `table` is empty for a statement about a schema. */
 export function spellingsFor(pattern: string, logged: string, schema: string, table: string): ReadonlySet<string> {
   const sql = table === "" ? logged : dropOf(logged, schema, table, /generated.+by/i.test(pattern));
   const statement = withoutLead(sql);
   // Otherwise `^DROP TABLE audit` would match every table of a schema named `audit`.
-  const expectsSchema = pattern.includes("\\.") || unquoted(pattern).toLowerCase().includes(`${schema.toLowerCase()}.`);
+  const expectsSchema = pattern.includes("\\.") || anyCase(unquoted(pattern)).includes(`${anyCase(schema)}.`);
   const name = expectsSchema ? quoteTable(schema, table) : quoteIdentifier(table);
   const tidy = tidied(statement);
   const isDrop = table !== "" && /^DROP (?:TABLE|SEQUENCE) /i.test(tidy);
@@ -26,7 +26,7 @@ export function spellingsFor(pattern: string, logged: string, schema: string, ta
 }
 
 const unquoted = (text: string) => text.replaceAll(/[`"]/g, "");
-const isSameName = (logged: string, wanted: string) => unquoted(logged).trim().toLowerCase() === unquoted(wanted).toLowerCase();
+const isSameName = (logged: string, wanted: string) => anyCase(unquoted(logged).trim()) === anyCase(unquoted(wanted));
 
 /** The server's DROP without its other tables. Its comment keeps its words only for a pattern that asks for them: `.*rate` does not. */
 function dropOf(sql: string, schema: string, table: string, keepsComment: boolean): string {
