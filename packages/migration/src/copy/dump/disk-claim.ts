@@ -7,6 +7,8 @@ import { dmErrors } from "../../errors.ts";
 import { isNamedLikeDump } from "./core/dump-files.ts";
 import { claimLost, type DumpClaim, isClaimName, isOwnerFile, metadataFirst, newClaimName, ownerFile } from "./dump-folder.ts";
 
+const nameBytesMax = 255;
+
 export async function claimDiskFolder(world: World, path: string, sourceId: string): Promise<DumpClaim> {
   const { disk } = world;
   await markOwner(world, path, sourceId);
@@ -22,6 +24,10 @@ export async function claimDiskFolder(world: World, path: string, sourceId: stri
   };
   const publish = (name: string) => held(disk.rename(`${own}/${name}`, `${path}/${name}`));
   const create: DumpClaim["create"] = async (name) => {
+    if (Buffer.byteLength(name) > nameBytesMax)
+      throw dmErrors.dumpRun([
+        `the file name ${name} is longer than ${nameBytesMax} bytes. Leave this table out, or use task-mode full or all, which need no files`,
+      ]);
     const file = await held(disk.open(`${own}/${name}`, { create: true }));
     let offset = 0;
     return {
