@@ -47,9 +47,11 @@ export async function checkWayBack(
   }
   if (irreversible !== null) throw dmErrors.noWayBack([irreversible]);
   const lacking = lackingForWayBack(account, task.subtasks[0].metaSchema, account.schemas);
+  const filtered = await filteredTables(run, pairings, signal);
+  const wider = filtered.find(({ isWider }) => isWider);
   const reasons = [
     whyNameTaken(run),
-    await whyFilteredWider(run, pairings, signal),
+    wider === undefined ? null : `${wider.id} has columns that the source lacks`,
     await whyNotReadable(run, pairings, signal),
     await whyNotWritable(run, pairings, signal),
     lacking.length === 0 ? null : `the old side's account needs ${lacking.join(" and ")}`,
@@ -64,9 +66,9 @@ export async function checkWayBack(
     say(
       `Warning: the way back may cascade into these tables, which were not migrated, or stop at them. Drop their foreign keys: ${children}.`,
     );
-  const filtered = request.back ? "" : (await filteredOnNewSide(run, pairings, signal)).join(", ");
-  if (filtered !== "")
-    say(`Warning: the way back has no filters, so DROP or TRUNCATE can remove rows that only the old side has, in ${filtered}.`);
+  const unguarded = request.back ? "" : filtered.map(({ id }) => id).join(", ");
+  if (unguarded !== "")
+    say(`Warning: the way back has no filters, so DROP or TRUNCATE can remove rows that only the old side has, in ${unguarded}.`);
   const leftOut = request.back ? leftOutOnReturn(storedForward(run), pairings).join(", ") : "";
   if (leftOut !== "") say(`Warning: these tables are outside the block-allow list, so their later changes are not replicated: ${leftOut}.`);
   warnOfOtherWaysBack(run, pairings);
@@ -206,22 +208,22 @@ function whyNameTaken(run: RunContext): string | null {
   return host === to.host && port === to.port ? null : `another server is registered as source ${source}`;
 }
 
-/** The way back leaves out those that the new side lacks. */
-async function filteredOnNewSide({ servers }: RunContext, pairings: readonly Pairing[], signal: AbortSignal): Promise<string[]> {
-  const ids: string[] = [];
-  for (const { id, target, isSkipped } of pairings) if (isSkipped && (await readTable(servers, target, signal)) !== null) ids.push(id);
-  return ids;
+interface FilteredTable {
+  readonly id: string;
+  /** The new side's has columns that the old side's lacks. */
+  readonly isWider: boolean;
 }
 
-/** A table that is not compared has no plan that would show it. */
-async function whyFilteredWider({ servers }: RunContext, pairings: readonly Pairing[], signal: AbortSignal): Promise<string | null> {
+/** Tables that are not compared, and so have no plan. The way back leaves out those that the new side lacks. */
+async function filteredTables({ servers }: RunContext, pairings: readonly Pairing[], signal: AbortSignal): Promise<FilteredTable[]> {
+  const tables: FilteredTable[] = [];
   for (const { id, sources, target } of pairings.filter(({ isSkipped }) => isSkipped)) {
-    const old = sources[0] && (await readTable(servers, sources[0], signal))?.definition;
     const now = (await readTable(servers, target, signal))?.definition;
-    if (old !== undefined && now?.columns.some(({ name }) => findColumn(old.columns, name) === undefined) === true)
-      return `${id} has columns that the source lacks`;
+    if (now === undefined) continue;
+    const old = sources[0] && (await readTable(servers, sources[0], signal))?.definition;
+    tables.push({ id, isWider: old !== undefined && now.columns.some(({ name }) => findColumn(old.columns, name) === undefined) });
   }
-  return null;
+  return tables;
 }
 
 async function whyNotReadable(
