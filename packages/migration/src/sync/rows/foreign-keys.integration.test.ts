@@ -1,8 +1,8 @@
 /** Foreign keys whose parents or cascades the target does not get as the source had them. */
-import { type DatabaseServer, startMysql } from "@skein/servers";
+import { type DatabaseServer, startMariadb, startMysql } from "@skein/servers";
 import { afterAll, beforeAll, expect, test } from "vitest";
 import type { SubtaskConfig } from "../../config/subtask-config.ts";
-import { catchUp, doubtsOf, prepare } from "../testing/history.ts";
+import { catchUp, doubtsOf, prepare, warningsOf } from "../testing/history.ts";
 import { startLeanServers } from "../testing/lean-servers.ts";
 import { expectEqual, world } from "../testing/running-unit.ts";
 
@@ -148,4 +148,14 @@ test.each([
   expect(await doubtsOf(await prepare(mysql, mysql8, { copied, logged: `ALTER TABLE p ${clauses}` }))).toEqual([]);
   await mysql8.sql(`INSERT d.c VALUES (1, 1), (2, 2); DELETE FROM d.${parent} WHERE n = 1`);
   expect(await mysql8.sql("SELECT id FROM d.c")).toEqual([{ id: "2" }]);
+});
+
+test("reports the rows that MySQL 8 fails to cascade to in a database with a capital İ", async () => {
+  await using source = await startMysql(world, { release: "mysql-8", settings: { "lower-case-table-names": "1" } });
+  await using target = await startMariadb(world);
+  const logged = `CREATE DATABASE İl; USE İl; CREATE TABLE p (id INT PRIMARY KEY); INSERT p VALUES (1);
+    CREATE TABLE c (id INT PRIMARY KEY, p INT, FOREIGN KEY (p) REFERENCES p (id) ON DELETE CASCADE); INSERT c VALUES (7, 1);
+    ALTER TABLE p ADD n INT, ALGORITHM=COPY; DELETE FROM p`;
+  const warnings = await warningsOf(await prepare(source, target, { copied: "DO 0", logged }));
+  expect(warnings.find(({ code }) => code === 36174)?.detail).toMatch(/`il`.`c`.*id="7": missing in the target/);
 });
