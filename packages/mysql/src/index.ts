@@ -173,6 +173,7 @@ export {
   type TargetTable,
   targetCreateTable,
 } from "./ddl/core/target-table.ts";
+export { mapUnionParts, unionParts } from "./ddl/core/union-parts.ts";
 export { binlogErrors } from "./errors.ts";
 export {
   emptyGtidSet,

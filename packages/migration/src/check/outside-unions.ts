@@ -1,9 +1,8 @@
 /** A change through a MERGE table is logged under that table's name, although the rows are those of its parts. */
 import type { CodedError } from "@skein/base";
-import { quoteTable } from "@skein/mysql";
+import { quoteTable, unionParts } from "@skein/mysql";
 import { listTables } from "../copy/source/source.ts";
 import { dmErrors } from "../errors.ts";
-import { unionParts } from "../sync/ddl/core/union-parts.ts";
 import { readTables, type Source } from "./source-facts.ts";
 
 /** For the MERGE tables that the task leaves out while it migrates a part of them. */
@@ -14,9 +13,8 @@ export async function outsideUnionRisks({ connection, tables }: Source, signal: 
     ({ schema, table, kind }) => kind === "merge" && !migrated.has(quoteTable(schema, table)),
   );
   return (await readTables(connection, outside, signal)).flatMap(({ schema, table, definition }) => {
-    const union = definition?.options?.find((option) => option.startsWith("UNION")) ?? "";
-    const part = unionParts(union, connection.flavor)
-      .map((member) => quoteTable(member.schema ?? schema, member.name))
+    const part = (definition === null ? [] : unionParts(definition))
+      .map((member) => quoteTable(member.schema, member.name))
       .find((name) => migrated.has(name));
     return part === undefined ? [] : dmErrors.outsideUnion([quoteTable(schema, table), part]);
   });

@@ -15,7 +15,7 @@ import type { ExactDefaults } from "../copy/core/create-text.ts";
 import { readExactDefaults } from "../copy/source/exact-defaults.ts";
 import { dmErrors } from "../errors.ts";
 import { withoutExtracted } from "../extracted/core/columns.ts";
-import { type Router, withRoutedKeys } from "../filter/core/router.ts";
+import { type Router, withRoutedReferences } from "../filter/core/router.ts";
 import type { PlaceName } from "../sync/ddl/core/written-statement.ts";
 import type { NameFolding } from "../sync/ddl/server-defaults.ts";
 import {
@@ -24,6 +24,7 @@ import {
   type Families,
   keyOrderDifferences,
   parentDifferences,
+  unionDifferences,
 } from "../target/core/definition-differences.ts";
 import { hasEmoji, isShortText, printedText } from "../target/core/emoji.ts";
 import { bytesOf } from "../target/core/meta-tables.ts";
@@ -70,8 +71,10 @@ export async function compareDefinition(
     target: target.isTiDB ? "tidb" : target.flavor,
     formerCollations,
   });
+  const routed = withRoutedReferences(own.definition, router);
   differences.push(
-    ...parentDifferences(withRoutedKeys(own.definition, router), there, foldName),
+    ...parentDifferences(routed, there, foldName),
+    ...unionDifferences(routed, there, foldName),
     ...crossShardCascades(own.definition, other.definition, router),
   );
   if (differences.length === 0) differences.push(...unprintedDifferences(own, other));

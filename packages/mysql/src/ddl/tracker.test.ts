@@ -193,6 +193,11 @@ describe("names in statements", () => {
     expect(route("create table a (x int, foreign key (x) references b (id))")).toBe(
       "CREATE TABLE `s_x`.`a_y` (`x` int, FOREIGN KEY (`x`) REFERENCES `s_x`.`b_y` (`id`))",
     );
+    expect(route("create table d.m (x int) union=(a, d.`b,c`)")).toBe(
+      "CREATE TABLE `d_x`.`m_y` (`x` int) UNION=(`s_x`.`a_y`,`d_x`.`b,c_y`)",
+    );
+    expect(route("alter table d.m union=(a)")).toBe("ALTER TABLE `d_x`.`m_y` UNION=(`s_x`.`a_y`)");
+    expect(route("alter table d.m union=()")).toBe("ALTER TABLE `d_x`.`m_y` UNION=()");
     expect(route("create table d.a like b")).toBe("CREATE TABLE `d_x`.`a_y` LIKE `s_x`.`b_y`");
     expect(route("rename table a to d.b, c to e")).toBe("RENAME TABLE `s_x`.`a_y` TO `d_x`.`b_y`, `s_x`.`c_y` TO `s_x`.`e_y`");
     expect(route("alter table d.a rename b")).toBe("ALTER TABLE `d_x`.`a_y` RENAME TO `s_x`.`b_y`");

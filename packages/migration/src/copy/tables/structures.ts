@@ -21,7 +21,7 @@ import {
 import { hasRowKey } from "../../check/core/structure.ts";
 import { dmErrors } from "../../errors.ts";
 import { withExtractedColumns } from "../../extracted/core/columns.ts";
-import { type Route, type Router, withRoutedKeys } from "../../filter/core/router.ts";
+import { type Route, type Router, withRoutedReferences } from "../../filter/core/router.ts";
 import { hasIndex, nameOf } from "../../shard/core/structure.ts";
 import { withTargetFolders } from "../../sync/ddl/core/written-statement.ts";
 import { commentVersion } from "../../sync/ddl/server-defaults.ts";
@@ -144,7 +144,7 @@ export async function prepareTargetTable(
         signal,
       ));
     if (!isMade) {
-      const definition = withRoutedKeys(withoutIndexes(source.definition, late), options.router);
+      const definition = withRoutedReferences(withoutIndexes(source.definition, late), options.router);
       const { sql, notes } = targetCreateTable(withExtractedColumns({ ...definition, schema: route.schema, name: route.table }, route), {
         dialect: dialectOf(target),
         collations: target.collations,

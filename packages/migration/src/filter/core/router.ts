@@ -3,7 +3,7 @@
  * (40080); of two schema rules the first applies. A rule without `target-table` keeps the table's name. extract-* adds columns whose values come from the names.
  */
 
-import type { TableDefinition } from "@skein/mysql";
+import { mapUnionParts, type TableDefinition } from "@skein/mysql";
 import type { RouteRule } from "../../config/subtask-config.ts";
 import { dmErrors } from "../../errors.ts";
 import { compilePattern, isPlainName, safeRegExp } from "./name-pattern.ts";
@@ -99,7 +99,7 @@ export function createRouter(rules: readonly RouteRule[], options: { readonly ca
 }
 
 /**
- * The reverse of `withRoutedKeys`, for a table that has its name from the source and its keys from the target. Many shards may be routed
+ * The reverse of `withRoutedReferences`, for a table that has its name from the source and its keys from the target. Many shards may be routed
  * to a parent, so those that `known` references come first, and then the one next to the table.
  */
 export function withSourceKeys(
@@ -124,11 +124,14 @@ export function withSourceKeys(
   return { ...table, foreignKeys };
 }
 
-/** Points a source table's foreign keys at their parents' names in the target. */
-export function withRoutedKeys(table: TableDefinition, router: Router): TableDefinition {
+/** Points a source table's foreign keys, and a MERGE table's parts, at their names in the target. */
+export function withRoutedReferences(table: TableDefinition, router: Router): TableDefinition {
   const foreignKeys = table.foreignKeys.map((key) => {
     const to = router.route(key.referencedSchema ?? table.schema, key.referencedTable);
     return { ...key, referencedSchema: to.schema, referencedTable: to.table };
   });
-  return { ...table, foreignKeys };
+  return mapUnionParts({ ...table, foreignKeys }, ({ schema, name }) => {
+    const to = router.route(schema, name);
+    return { schema: to.schema, name: to.table };
+  });
 }

@@ -24,6 +24,7 @@ import {
   type TableDefinition,
   typeFacts,
   unhashedPart,
+  unionParts,
   unquote,
 } from "@skein/mysql";
 import { mentions } from "../../check/core/dependencies.ts";
@@ -103,6 +104,16 @@ export function parentDifferences(source: TableDefinition, target: TableDefiniti
     const [own, other] = [source, target].map((table) => [...new Set(parentsOf(table, label))].sort().join(" and "));
     return own === other || other === "" ? [] : [`${label} references ${other} in the target instead of ${own}`];
   });
+}
+
+/** Like `parentDifferences`. The order counts, since inserts go to the first or the last part. */
+export function unionDifferences(source: TableDefinition, target: TableDefinition, foldName: (name: string) => string): string[] {
+  const [own, other] = [source, target].map((table) =>
+    unionParts(table)
+      .map(({ schema, name }) => foldName(quoteTable(schema, name)))
+      .join(", "),
+  );
+  return own === other ? [] : [`its UNION has ${other || "no parts"} in the target instead of ${own || "none"}`];
 }
 
 /**

@@ -1,20 +1,22 @@
 /** What replication does with statements: which tables they name, under other names, and one change at a time. */
-import type { AlterChange, AlterTable, ColumnSpec, DdlStatement, ForeignKeySpec, TableName } from "./ast.ts";
+import type { AlterChange, AlterTable, ColumnSpec, DdlStatement, ForeignKeySpec, TableName, TableOption } from "./ast.ts";
+import { mapUnionList } from "./union-parts.ts";
 
 export interface QualifiedName {
   readonly schema: string;
   readonly name: string;
 }
 
-/** Replaces each table name, foreign keys' too. */
-function withTables(statement: DdlStatement, map: (table: TableName) => TableName): DdlStatement {
+/** Replaces each table name, also in foreign keys and a MERGE table's UNION. */
+function withTables(statement: DdlStatement, map: (table: TableName) => TableName, mapParent = map): DdlStatement {
   switch (statement.kind) {
     case "createTable":
       return {
         ...statement,
         table: map(statement.table),
-        columns: statement.columns.map((column) => columnWithTables(column, map)),
-        foreignKeys: statement.foreignKeys.map((key) => foreignKeyWithTables(key, map)),
+        columns: statement.columns.map((column) => columnWithTables(column, mapParent)),
+        foreignKeys: statement.foreignKeys.map((key) => foreignKeyWithTables(key, mapParent)),
+        options: optionsWithTables(statement.options, map),
       };
     case "createTableLike":
       return { ...statement, table: map(statement.table), like: map(statement.like) };
@@ -54,6 +56,10 @@ function foreignKeyWithTables(key: ForeignKeySpec, map: (table: TableName) => Ta
   return { ...key, references: { ...key.references, table: map(key.references.table) } };
 }
 
+function optionsWithTables(options: readonly TableOption[], map: (table: TableName) => TableName): readonly TableOption[] {
+  return options.map((option) => (option.name === "UNION" ? { ...option, value: mapUnionList(option.value, map) } : option));
+}
+
 function changeWithTables(
   change: AlterChange,
   map: (table: TableName) => TableName,
@@ -64,6 +70,7 @@ function changeWithTables(
   }
   if (change.kind === "addForeignKey") return { ...change, foreignKey: foreignKeyWithTables(change.foreignKey, mapReferenced) };
   if (change.kind === "renameTable") return { ...change, to: map(change.to) };
+  if (change.kind === "options") return { ...change, options: optionsWithTables(change.options, map) };
   if (change.kind === "exchangePartition" || change.kind === "convertPartitionToTable" || change.kind === "convertTableToPartition") {
     return { ...change, table: map(change.table) };
   }
@@ -74,12 +81,10 @@ function changeWithTables(
 export function withDefaultSchema(statement: DdlStatement, schema: string): DdlStatement {
   if (schema === "") return statement;
   if (statement.kind === "alterDatabase") return statement.name === undefined ? { ...statement, name: schema } : statement;
+  const within = (home: string) => (table: TableName) => ({ schema: table.schema ?? home, name: table.name });
   // Foreign keys without a schema refer to the schema of their own table.
-  if (statement.kind === "createTable" && statement.table.schema !== undefined) {
-    const own = statement.table.schema;
-    return withTables(statement, (table) => ({ schema: table.schema ?? own, name: table.name }));
-  }
-  return withTables(statement, (table) => ({ schema: table.schema ?? schema, name: table.name }));
+  const own = statement.kind === "createTable" ? statement.table.schema : undefined;
+  return withTables(statement, within(schema), within(own ?? schema));
 }
 
 /**

@@ -9,9 +9,8 @@ const servers = new AsyncDisposableStack();
 let mariadb: DatabaseServer;
 let other: DatabaseServer;
 let mysql: DatabaseServer;
-let mysql8: DatabaseServer;
 beforeAll(async () => {
-  ({ mariadb, other, mysql, mysql8 } = await startLeanServers(servers, "mariadb", "other", "mysql", "mysql8"));
+  ({ mariadb, other, mysql } = await startLeanServers(servers, "mariadb", "other", "mysql"));
 });
 afterAll(() => servers.disposeAsync());
 
@@ -94,19 +93,6 @@ test.each([
     await running.kill();
   }
   expect(await other.sql("SELECT * FROM d.t")).toHaveLength(rows);
-});
-
-test.each([
-  ["d.m", /36061.*`there`.`m`/],
-  ["m", null],
-])("a translated UNION = (%s) does not lead past a route", async (part, problem) => {
-  const logged = `CREATE TABLE m (a INT) ENGINE=MyISAM; CREATE TABLE u (a INT) ENGINE=MERGE UNION=(${part})`;
-  const extracts = { extractTable: null, extractSchema: null, extractSource: null };
-  const routes = [{ schemaPattern: "d", tablePattern: "", targetSchema: "there", targetTable: "", ...extracts }];
-  const prepared = "DROP DATABASE IF EXISTS there; CREATE DATABASE there";
-  const migration = catchUp({ ...(await prepare(mysql8, other, { prepared, copied: "DO 0", logged })), routes });
-  await (problem === null ? migration : expect(migration).rejects.toThrow(problem));
-  expect(await other.sql("SHOW TABLES FROM there")).toHaveLength(problem === null ? 2 : 1);
 });
 
 test.each([

@@ -15,7 +15,6 @@ import { excerpt } from "../../core/excerpt.ts";
 import { truncatesFractions } from "../core/ddl-session.ts";
 import { familyDifference, replacedNulls, roundedFractions } from "../core/family-differences.ts";
 import { lateTimes } from "../core/late-times.ts";
-import { unionParts } from "../core/union-parts.ts";
 import { type PlaceName, valueOfItsOwn } from "../core/written-statement.ts";
 import type { DdlHandlerOptions } from "../ddl-options.ts";
 import type { DdlSteps } from "../ddl-steps.ts";
@@ -120,19 +119,4 @@ export function refuseKeyPartitions({ changes }: AlterTable, table: TableDefinit
 export function refuseRewrite(sql: string, problem: string | null): void {
   if (problem === null) return;
   throw dmErrors.ddlJob([sql], new Error(`${problem}; use \`binlog replace\` with a statement that has the same effect there`));
-}
-
-/** A translated statement keeps the text of a MERGE table's UNION, which must not lead to other tables than the routes do. */
-export function refuseRoutedUnion({ router, flavor }: DdlHandlerOptions, statement: DdlStatement, event: QueryEvent): void {
-  if (statement.kind !== "createTable" && statement.kind !== "alterTable") return;
-  const { schema: home = event.schema, name } = statement.table;
-  const options =
-    statement.kind === "createTable" ? statement.options : statement.changes.flatMap((one) => (one.kind === "options" ? one.options : []));
-  const union = options.find((option) => option.name === "UNION");
-  for (const part of union === undefined ? [] : unionParts(`UNION=${union.value}`, flavor)) {
-    const route = router.route(part.schema ?? home, part.name);
-    if (route.table === part.name && route.schema === (part.schema ?? router.route(home, name).schema)) continue;
-    const problem = `its UNION names ${part.name}, which a route has put into ${quoteTable(route.schema, route.table)}`;
-    throw dmErrors.ddlJob([excerpt(event.sql)], new Error(`${problem}; run it in the target with that name, and use \`binlog skip\``));
-  }
 }

@@ -16,7 +16,7 @@ import { dmErrors } from "../../../errors.ts";
 import { withExtractedColumns } from "../../../extracted/core/columns.ts";
 import { tableWithReferences } from "../../../extracted/core/references.ts";
 import { readExtractedReferences } from "../../../extracted/parents.ts";
-import { withRoutedKeys } from "../../../filter/core/router.ts";
+import { withRoutedReferences } from "../../../filter/core/router.ts";
 import { excerpt } from "../../core/excerpt.ts";
 import { type DdlHandlerOptions } from "../ddl-options.ts";
 import { commentVersion } from "../server-defaults.ts";
@@ -48,7 +48,7 @@ export async function printRebuilt(
       if (tracked !== undefined) {
         const columns = tracked.columns.map((column, at) => withWrittenFloat(column, isPlain ? statement.columns[at] : undefined));
         const table = {
-          ...withRoutedKeys(tracked, router),
+          ...withRoutedReferences(tracked, router),
           columns,
           schema: routed.table.schema ?? tracked.schema,
           name: routed.table.name,

@@ -35,7 +35,7 @@ import { onlineStatement } from "../../online/online-store.ts";
 import { checkSwap, checkTool, dropCopiedToolTable, onSwappedTable, toolAction, withToolSession } from "../../online/tool-statements.ts";
 import { warnOfKeptPartitions, warnOfKeptRows, warnOfReusedNames } from "../checks/ignored-statements.ts";
 import { warnOfOvertakenFilters } from "../checks/overtaken-filters.ts";
-import { refuseDifferentValues, refuseKeyPartitions, refuseRoutedUnion, refuseShiftedTimes } from "../checks/refused-alters.ts";
+import { refuseDifferentValues, refuseKeyPartitions, refuseShiftedTimes } from "../checks/refused-alters.ts";
 import { refuseLossByRename } from "../checks/refused-drops.ts";
 import { refuseRemotePattern } from "../checks/remote-engine.ts";
 import { checkNumbers, numbersRows } from "../checks/row-numbers.ts";
@@ -318,7 +318,6 @@ export class RebuiltDdl {
     }
     for (const { schema = place.schema, name } of parentsWithoutColumns(statement))
       if (tables.isWanted(schema, name) && (schema !== place.schema || name !== place.name)) await tables.track(schema, name, signal);
-    refuseRoutedUnion(this.#options, statement, event);
     await refuseShiftedTimes(this.#options, statement, before, event, signal);
     const changes = this.#track(whole ?? (await this.#withEngine(statement, place, event, signal)), event);
     const options = { ...this.#options, dialect: this.#dialect };
