@@ -2,6 +2,8 @@
  * Shows that both sides are equal. All rows are compared while the application still writes. Once the source is read-only, only the
  * rows that any server's log has named since then are left.
  */
+import { carrySequences, isSequence, sequencesIn } from "../compare/carry-sequences.ts";
+import type { Pairing } from "../compare/catalog.ts";
 import { logEnd, whyLogIncomplete } from "../compare/change-log.ts";
 import type { KeptRows } from "../compare/core/kept-rows.ts";
 import { extraRows, readKeptRows, settleWithoutExtraRows } from "../compare/extra-rows.ts";
@@ -18,8 +20,14 @@ export interface Proof {
   readonly kept: KeptRows;
 }
 
-/** Other engines, such as MERGE, MEMORY and FEDERATED, can change without a log entry under the table's name. */
 const loggedEngine = /^(?:innodb|myisam|aria|rocksdb)$/i;
+
+/** Sequences, and other engines such as MERGE, MEMORY and FEDERATED, can change without a log entry under their name. */
+function mayChangeUnlogged(pairing: Pairing): boolean {
+  const { table } = pairing;
+  const sides = table === null ? [] : [...table.sources, table.target];
+  return isSequence(pairing) || sides.some(({ definition }) => !loggedEngine.test(definition.engine ?? "innodb"));
+}
 
 export async function beginProof(run: RunContext, signal: AbortSignal): Promise<Proof> {
   const { master, servers, task, request, say } = run;
@@ -64,10 +72,7 @@ export async function compareOnline(run: RunContext, proof: Proof, signal: Abort
 export async function completeProof(run: RunContext, proof: Proof, signal: AbortSignal): Promise<string> {
   const { live, repeatsAll } = proof;
   const frozenAt = await drain(run.task, run.servers, signal);
-  for (const { id, table } of live.pairings) {
-    const sides = table === null ? [] : [...table.sources, table.target];
-    if (repeatsAll || sides.some(({ definition }) => !loggedEngine.test(definition.engine ?? "innodb"))) live.distrust(id);
-  }
+  for (const pairing of live.pairings) if (repeatsAll || mayChangeUnlogged(pairing)) live.distrust(pairing.id);
   const rowsBefore = live.rowsCompared;
   await catchUp(run, proof, signal);
   checkCoverage(run, live);
@@ -80,8 +85,11 @@ export async function completeProof(run: RunContext, proof: Proof, signal: Abort
 
 async function catchUp({ task, servers, request, say }: RunContext, { live, kept }: Proof, signal: AbortSignal): Promise<void> {
   const accepted = request.allowExtra ? kept : () => null;
-  for (const { text } of await settleWithoutExtraRows(live, () => drain(task, servers, signal), accepted, signal))
-    say(`Warning: ${text}. They are accepted.`);
+  const ends = async () => {
+    await carrySequences(servers, sequencesIn(live.pairings), () => drain(task, servers, signal), signal);
+    return await drain(task, servers, signal);
+  };
+  for (const { text } of await settleWithoutExtraRows(live, ends, accepted, signal)) say(`Warning: ${text}. They are accepted.`);
   const differences = describeDifferences(live);
   for (const line of differences) say(line);
   for (const { text } of request.allowExtra ? [] : extraRows(live, kept)) say(`${text}. If they are to stay, add --allow-extra.`);

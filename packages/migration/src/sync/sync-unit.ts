@@ -6,7 +6,8 @@
  *                       └────────▶ statements (drain, ddl, checkpoint with structures)
  *   progress: status and lag     definition-guard: warnings     error-commands: `binlog`     schema-commands: `binlog-schema`
  *   log-watch: a binlog that was reset     row-guard: rows at a start and after schema changes     row-warnings: warnings that outlast the unit
- *   filter-guard: row filters that disagree with the source     follow-stream: runs the reader and these watchers
+ *   filter-guard: row filters that disagree with the source     sequence-guard: numbers that the source does not log
+ *   follow-stream: runs the reader and these watchers
  *
  * While one batch is in flight the next one grows: a slow target makes large batches, a quick one small ones. Memory is bounded
  * by the batch limits: a transaction that is larger is applied in parts, with the checkpoint staying before it.
@@ -48,6 +49,7 @@ import { DefinitionGuard } from "./guards/definition-guard.ts";
 import { FilterGuard } from "./guards/filter-guard.ts";
 import { RowGuard } from "./guards/row-guard.ts";
 import { RowWarnings } from "./guards/row-warnings.ts";
+import { SequenceGuard } from "./guards/sequence-guard.ts";
 import { warnOfUncopiedTables } from "./guards/uncopied-tables.ts";
 import { watchReplicas } from "./guards/watch-replicas.ts";
 import { LogOrder } from "./log/core/log-order.ts";
@@ -144,6 +146,7 @@ class Syncer implements SyncUnit {
   #reader: LogReader | null = null;
   #shards: SourceShards | null = null;
   #rowGuard: RowGuard | null = null;
+  #sequenceGuard: SequenceGuard | null = null;
   readonly #written = new WrittenRows();
   #isStopAsked = false;
   #hasFailed = false;
@@ -225,8 +228,9 @@ class Syncer implements SyncUnit {
     timer.cancel();
   }
 
-  confirmSynced(): Promise<void> {
-    return this.#progress.confirmSynced();
+  async confirmSynced(): Promise<void> {
+    await this.#progress.confirmSynced();
+    if (this.#progress.status().synced) await this.#sequenceGuard?.confirm();
   }
 
   compareDefinitions(hasChanged: (schema: string, table: string) => boolean, signal: AbortSignal): Promise<void> {
@@ -527,6 +531,9 @@ class Syncer implements SyncUnit {
         ? null
         : new RowGuard({ ...watched, altered, written: this.#written, isOtherFamily: flavor !== target.flavor }, this.#rowGuard);
     this.#rowGuard = rowGuard;
+    const sequences = () => this.#definitions.sequences.filter(({ schema, name }) => !isFiltered(schema, name));
+    const sequenceGuard = new SequenceGuard({ world, log, config, router, sequences, hasApplied });
+    this.#sequenceGuard = sequenceGuard;
     const guards = [
       async (s: AbortSignal) => {
         await untilSourceMoves({ world, endpoint, source: this.#source, hasApplied: (end) => order.reaches(applier.applied, end) }, s);
@@ -535,6 +542,7 @@ class Syncer implements SyncUnit {
       (s: AbortSignal) => this.#definitions.watch(replication, s),
       (s: AbortSignal) => logWatch.watch(s),
       (s: AbortSignal) => watchReplicas({ clock: world.clock, log, source: this.#source, target, warnings }, s),
+      (s: AbortSignal) => sequenceGuard.watch(s),
       async (s: AbortSignal) => await rowGuard?.watch(s),
       async (s: AbortSignal) => await this.#filterGuard?.watch(filterZone, s),
     ];

@@ -80,6 +80,8 @@ export class DefinitionGuard {
   readonly #marked = new Map<string, PlaceName>();
   readonly #warned = new Map<string, { readonly place: PlaceName; readonly warnings: readonly CodedError[] }>();
   readonly #known = new Map<string, PlaceName>();
+  /** Those that the target can hold. */
+  readonly #sequences = new Map<string, PlaceName>();
   /** By parent: a statement that renames or drops it changes their foreign keys without naming them. */
   readonly #children = new Map<string, Map<string, PlaceName>>();
   /** By child, as `updatingParents` lists them. */
@@ -105,6 +107,10 @@ export class DefinitionGuard {
     this.#rowWarnings = rowWarnings;
   }
 
+  get sequences(): PlaceName[] {
+    return [...this.#sequences.values()];
+  }
+
   /** Call before a statement changes these tables in the target. */
   mark(places: readonly PlaceName[]): void {
     for (const { schema, name } of places) {
@@ -118,7 +124,7 @@ export class DefinitionGuard {
   /** Call before a statement creates, alters or drops a schema. `emptied` loses its tables without the statement naming them. */
   markSchemas(emptied: string | null): void {
     this.#schemasMark = {};
-    if (emptied !== null) this.mark([...this.#known.values()].filter(({ schema }) => schema === emptied));
+    if (emptied !== null) this.mark([...this.#known.values(), ...this.sequences].filter(({ schema }) => schema === emptied));
   }
 
   /** Call whenever the applied position has moved. */
@@ -313,7 +319,9 @@ export class DefinitionGuard {
     await using source = await this.#connect("source", signal);
     for (const { schema, table, kind } of this.#isListDue ? await listTables(source, signal) : []) {
       const isNew = !this.#isListed || !this.#known.has(keyOf(schema, table));
-      if (isNew && (kind !== "sequence" || !takesSequences(target)) && tables.isWanted(schema, table)) this.mark([{ schema, name: table }]);
+      if (!isNew || !tables.isWanted(schema, table)) continue;
+      if (kind === "sequence" && takesSequences(target)) this.#sequences.set(keyOf(schema, table), { schema, name: table });
+      else this.mark([{ schema, name: table }]);
     }
     this.#isListed = true;
     this.#isListDue = false;
@@ -325,6 +333,8 @@ export class DefinitionGuard {
       const mark = this.#marked.get(key);
       const isWanted = tables.isWanted(place.schema, place.name);
       const shown = isWanted ? await showTable(source, place, signal) : null;
+      if (shown !== null && tableKind(shown.definition) === "sequence" && takesSequences(target)) this.#sequences.set(key, place);
+      else this.#sequences.delete(key);
       const isHidden = isWanted && shown === null && !(await mayRead(source, bytesOf(quoteTable(place.schema, place.name)), signal));
       read.push({ place, mark, shown, isHidden });
     }

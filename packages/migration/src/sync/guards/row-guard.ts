@@ -7,9 +7,10 @@
  */
 
 import type { CodedError, Logger, World } from "@skein/base";
-import { currentPosition, logOwner, type Position } from "@skein/mysql";
+import type { Position } from "@skein/mysql";
+import { carrySequences, sequencesIn } from "../../compare/carry-sequences.ts";
 import { listTables, type Pairing, readCatalog } from "../../compare/catalog.ts";
-import { type LogMark, markOf } from "../../compare/change-log.ts";
+import type { LogMark } from "../../compare/change-log.ts";
 import { keysOfRows } from "../../compare/core/changes.ts";
 import { bySourceKey, type ComparedTable, canBeSampled, nameOf } from "../../compare/core/compared-table.ts";
 import { describeDifference } from "../../compare/core/rows.ts";
@@ -29,6 +30,7 @@ import type { Target } from "../../target/target.ts";
 import type { FilterEffects } from "../ddl/core/filter-effects.ts";
 import type { WrittenRows } from "../rows/core/written-rows.ts";
 import type { Tables } from "../tables/tables.ts";
+import { untilCaughtUp } from "./caught-up.ts";
 import type { AlteredTable, ComparisonQueue } from "./core/altered-tables.ts";
 import { mayHaveOthersRows } from "./others-rows.ts";
 import type { RowWarnings } from "./row-warnings.ts";
@@ -75,7 +77,6 @@ const passPauseMsMax = 86_400_000;
 /** Any statement may have copied a table of this size too quickly for its duration to tell. */
 const alteredRowsMax = 1_000_000;
 const pollMs = 200;
-const appliedPollMs = 20;
 const retryMs = 5000;
 const triesMax = 3;
 
@@ -214,7 +215,10 @@ export class RowGuard {
     signal: AbortSignal,
   ): Promise<Finding> {
     const { world, warnings } = this.#options;
-    const ends = async () => [await this.#caughtUp(servers, signal)];
+    const ends = async () => {
+      await carrySequences(servers, sequencesIn([pairing]), () => this.#caughtUp(servers, signal), signal);
+      return [await this.#caughtUp(servers, signal)];
+    };
     const scopes = [this.#scope((id) => id === pairing.id)];
     const rest = (workedMs: number, own: AbortSignal) => this.#rest(workedMs, own);
     // Each change of a parent would start the scan again. A cascade that is on its way has arrived by the second look.
@@ -279,12 +283,8 @@ export class RowGuard {
     await this.#options.pace?.(signal);
   }
 
-  /** Waits until the target has all that the source has now. */
-  async #caughtUp(servers: Servers, signal: AbortSignal): Promise<LogMark> {
-    const { world, hasApplied } = this.#options;
-    const { end, owner } = await sourceEnd(servers, signal);
-    while (!hasApplied(end)) await world.clock.sleep(appliedPollMs, signal);
-    return markOf(end, owner);
+  #caughtUp(servers: Servers, signal: AbortSignal): Promise<LogMark> {
+    return untilCaughtUp(servers, this.#options.hasApplied, signal);
   }
 
   #targetOf(schema: string, name: string): string {
@@ -310,11 +310,6 @@ async function lasting(live: LiveComparison, caughtUp: () => Promise<unknown>, s
   await caughtUp();
   await live.check(signal);
   return live.confirmed.filter(({ difference }) => earlier.has(JSON.stringify(difference)));
-}
-
-async function sourceEnd(servers: Servers, signal: AbortSignal): Promise<{ readonly end: Position; readonly owner: string }> {
-  using lease = await servers.at(0).pool.acquire(signal);
-  return { owner: await logOwner(lease.connection, signal), end: await currentPosition(lease.connection, signal) };
 }
 
 /** In the zone that the source's sessions begin with. Rows may date from before a country gave it up. */

@@ -29,6 +29,19 @@ export class SequenceStates {
   }
 }
 
+/** In the order of a logged row. */
+export const stateColumns =
+  "next_not_cached_value, minimum_value, maximum_value, start_value, increment, cache_size, cycle_option, cycle_count";
+
+/** Whether only taking numbers separates the two rows. */
+export function lagsBehind(row: Row, other: Row): boolean {
+  const [state, further] = [stateOf(row, 0), stateOf(other, 0)];
+  return state !== null && further !== null && state.settings === further.settings && isBefore(state, further);
+}
+
+const isBefore = (state: State, other: State) =>
+  state.cycles < other.cycles || (state.cycles === other.cycles && state.progress < other.progress);
+
 function stateOf(row: Row, seconds: number): State | null {
   const [next, , , start, increment, cache, , cycles] = row;
   if (next == null || increment == null || cache == null || cycles == null) return null;
@@ -48,7 +61,7 @@ function stateOf(row: Row, seconds: number): State | null {
  * it from a refill. If they could be a refill's, the target stays ahead, which skips numbers but repeats none.
  */
 function isLate(state: State, latest: State): boolean {
-  const isBehind = state.cycles < latest.cycles || (state.cycles === latest.cycles && state.progress < latest.progress);
+  const isBehind = isBefore(state, latest);
   if (!isBehind || state.seconds !== latest.seconds) return isBehind && state.seconds < latest.seconds;
   const isOnStep = state.cycles < latest.cycles || (latest.progress - state.progress) % state.step === 0n;
   return state.settings === latest.settings && !state.isAtStart && isOnStep;
