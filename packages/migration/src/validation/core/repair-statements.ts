@@ -3,6 +3,7 @@ import { type ByteString, exactJsonSql, hasJsonMarks, markJson, quoteByteString 
 import type { ComparedTable } from "../../compare/core/compared-table.ts";
 import { hasKey } from "../../compare/core/conditions.ts";
 import type { Difference, RowKey, TextRow } from "../../compare/core/rows.ts";
+import { tableKind } from "../../copy/core/row-rules.ts";
 import { takesSameValues } from "../../target/core/strictness.ts";
 
 export interface RepairStatement {
@@ -39,7 +40,8 @@ function statementsFor(table: ComparedTable, { key, source, target }: Difference
     const sql = `INSERT INTO ${name} (${written.map((column) => column.sql).join(",")}) VALUES (${values})`;
     return Array.from({ length: copies }, (): RepairStatement => ({ kind: "insert", sql, rows: 1, isStrict }));
   });
-  return [...deletes, ...inserts];
+  // An INSERT replaces a sequence's only row, and nothing else can change it.
+  return tableKind(definition) === "sequence" ? inserts : [...deletes, ...inserts];
 }
 
 function valueSql({ columns, typedJson }: ComparedTable, row: TextRow, at: number): ByteString {
