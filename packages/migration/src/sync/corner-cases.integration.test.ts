@@ -12,7 +12,7 @@ import { loadCopyState } from "../copy/copy-store.ts";
 import { createCopyUnit } from "../copy/copy-unit.ts";
 import { endpointOf } from "../endpoint.ts";
 import { testSubtask } from "../testing/subtask.ts";
-import { betweenFamilies, child, parent, toMysql, twoRows, withinMariadb } from "./testing/corner-histories.ts";
+import { betweenFamilies, child, parent, toMysql, twoRows, withinMariadb, withSubpartitions } from "./testing/corner-histories.ts";
 import { catchUp, check, doubtsOf, dumpAndLoad, prepare, warningsOf } from "./testing/history.ts";
 import { startLeanServers } from "./testing/lean-servers.ts";
 import { contents, expectEqual, expectSameStructures, never, start, world } from "./testing/running-unit.ts";
@@ -170,6 +170,10 @@ test.each([
 test.each(Object.entries(betweenFamilies))("between families: %s", async (_name, history) => {
   await check(mariadb, mysql, history);
   await check(mysql, other, history);
+});
+
+test("from MySQL: a subpartition by KEY is truncated", async () => {
+  await check(mysql, other, { copied: withSubpartitions, logged: "ALTER TABLE t TRUNCATE PARTITION psp1", stopsWith: 36061 });
 });
 
 test("between families: the spelling of partitions' values is no difference", async () => {

@@ -224,7 +224,16 @@ export const toMysql: Record<string, History> = {
   },
 };
 
+export const withSubpartitions = `CREATE TABLE t (n INT, v CHAR(9)) PARTITION BY RANGE (n) SUBPARTITION BY KEY (v) SUBPARTITIONS 2
+  (PARTITION p VALUES LESS THAN (9), PARTITION q VALUES LESS THAN MAXVALUE); INSERT t VALUES (1, 'a'), (2, 'b'), (9, 'c')`;
+
 export const betweenFamilies: Record<string, History> = {
+  "a subpartition by KEY is exchanged": {
+    copied: `${withSubpartitions}; CREATE TABLE u (n INT, v CHAR(9))`,
+    logged: "ALTER TABLE t EXCHANGE PARTITION psp1 WITH TABLE u",
+    stopsWith: 36061,
+  },
+  "a partition is truncated with its subpartitions by KEY": { copied: withSubpartitions, logged: "ALTER TABLE t TRUNCATE PARTITION p" },
   "numbers become an ENUM of digits": {
     copied: "CREATE TABLE t (v INT); INSERT INTO t VALUES (1)",
     logged: "ALTER TABLE t MODIFY v ENUM('2','1')",

@@ -103,9 +103,12 @@ export async function refuseShiftedTimes(
 
 /** The families hash strings differently, so partitions with the same name hold different rows. */
 export function refuseKeyPartitions({ changes }: AlterTable, table: TableDefinition | undefined, event: QueryEvent): void {
-  const [, key] = /^\s*(?:PARTITION BY )?(?:LINEAR )?KEY[^(]*\(([^)]*)\)/i.exec(table?.partitioning ?? "") ?? [];
+  const partitioning = table?.partitioning ?? "";
+  const [, sub, key] = /(?:^\s*(?:PARTITION BY )?|(SUB)PARTITION BY )(?:LINEAR )?KEY[^(]*\(([^)]*)\)/i.exec(partitioning) ?? [];
+  const isHashed = (name: string) =>
+    sub === undefined || !new RegExp(`\\bPARTITION \`?${RegExp.escape(name)}\`? VALUES`, "i").test(partitioning);
   const movesRows = changes.some(
-    (change) => change.kind === "exchangePartition" || (change.kind === "truncatePartition" && change.names.length > 0),
+    (change) => change.kind === "exchangePartition" || (change.kind === "truncatePartition" && change.names.some(isHashed)),
   );
   if (key === undefined || !movesRows) return;
   throw dmErrors.ddlJob(
