@@ -30,6 +30,10 @@ test.each([
   ["a table with a trigger", "", `${table}; CREATE TRIGGER b BEFORE INSERT ON t FOR EACH ROW SET NEW.v = 0`, inserts],
   ["a function's insert", "", `${table}; CREATE FUNCTION f() RETURNS INT DETERMINISTIC BEGIN ${inserts}; RETURN 0; END`, "DO f()"],
   ["one that counts down", "INCREMENT -3 CACHE 2", parent, inserts],
+  ["one whose cache reaches its end", "MAXVALUE 999", parent, inserts],
+  ["one whose cache reaches its lower end", "INCREMENT -7 MINVALUE -99", parent, inserts],
+  ["one that is about to cycle", "MAXVALUE 9 CYCLE", parent, inserts],
+  ["one that goes by the server's step", "INCREMENT 0", parent, `SET auto_increment_increment = 10; ${inserts}`],
   ["one that cycles", "MAXVALUE 3 NOCACHE CYCLE", parent, inserts],
 ])("the target's sequence follows, without a warning: %s", async (_, options, tables, logged) => {
   const config = await prepare(mariadb, other, { copied: `CREATE SEQUENCE s ${options}; ${tables}`, logged });
