@@ -1,5 +1,6 @@
 /** Pairs the sources' current tables with the target's, and plans each comparison. */
 import { ignoresForeignKeys, parseCreateTable, quoteTable } from "@skein/mysql";
+import { tableKind } from "../copy/core/row-rules.ts";
 import { isSystemSchema } from "../filter/core/table-filter.ts";
 import { hasJsonTable } from "../sync/ddl/server-defaults.ts";
 import { bytesOf, textOf } from "../target/core/meta-tables.ts";
@@ -78,11 +79,12 @@ async function pair(options: CatalogOptions, sources: readonly TablePlace[], tar
   const facts: TableFacts[] = [];
   for (const source of sources) {
     const scope = scopes[source.server] as Scope;
-    if (scope.isFiltered(source.schema, source.name)) return skipped("the task filters its rows");
+    const isFiltered = there !== null && tableKind(there.definition) === "sequence" ? scope.isSequenceFiltered : scope.isFiltered;
+    if (isFiltered(source.schema, source.name)) return skipped("the task filters its rows");
     if (there === null && scope.isToolName(source.name)) return skipped("it belongs to an online schema change");
     const own = await readTable(servers, source, signal);
     if (own === null) return { ...unplanned, reason: `the source no longer has ${nameOf(source)}` };
-    if (there === null && own.definition.options?.includes("SEQUENCE=1")) return skipped("the target does not have this sequence");
+    if (there === null && tableKind(own.definition) === "sequence") return skipped("the target does not have this sequence");
     facts.push({ ...own, extracted: scope.route(source.schema, source.name).extracted });
   }
   if (there === null) return { ...unplanned, reason: "the target does not have this table" };

@@ -21,6 +21,14 @@ test("a repair sets back a sequence that is ahead in the target", async () => {
   expect(await target.sql("SELECT next_not_cached_value n FROM store.s")).toEqual([{ n: "1" }]);
 });
 
+test("a filter for updates leaves a sequence in the comparison", async () => {
+  const { dmctl, updateTask } = migration;
+  const filter = "filters: {f: {schema-pattern: shop, table-pattern: s, events: [update], action: Ignore}}, routes:";
+  const withFilter = (task: string) => task.replace("routes:", filter).replace("route-rules:", "filter-rules: [f], route-rules:");
+  expect(await updateTask(withFilter)).toMatchObject({ result: true });
+  expect(await dmctl("cutover t --dry-run")).toContain("Verdict: ready");
+});
+
 test("the new side continues after the numbers that were taken up to the switch, and so does the old one on return", async () => {
   const { source, target, dmctl, shows } = migration;
   const cutover = dmctl("cutover t --wait-read-only", "true");

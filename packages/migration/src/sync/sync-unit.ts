@@ -357,7 +357,7 @@ class Syncer implements SyncUnit {
     const wereIdle = stored.global === null ? (copy ?? earlierCopy) !== null : stored.global.areFiltersIdle === true;
     const filterEffects = new FilterEffects(config, wereIdle, (areFiltersIdle) => store.keep({ areFiltersIdle }));
     const eventFilter = filterEffects.watch(createEventFilter(config.filters, { caseSensitive }));
-    const { isFiltered } = scopeOfTask(config);
+    const { isFiltered, isSequenceFiltered } = scopeOfTask(config);
     const mayHaveKeptRows = (schema: string, table: string) =>
       isFiltered(schema, table) || (!filterEffects.areIdle && eventFilter.hasRulesFor(schema, table));
     const filterZone =
@@ -531,7 +531,7 @@ class Syncer implements SyncUnit {
         ? null
         : new RowGuard({ ...watched, altered, written: this.#written, isOtherFamily: flavor !== target.flavor }, this.#rowGuard);
     this.#rowGuard = rowGuard;
-    const sequences = () => this.#definitions.sequences.filter(({ schema, name }) => !isFiltered(schema, name));
+    const sequences = () => this.#definitions.sequences.filter(({ schema, name }) => !isSequenceFiltered(schema, name));
     const sequenceGuard = new SequenceGuard({ world, log, config, router, sequences, hasApplied });
     this.#sequenceGuard = sequenceGuard;
     const guards = [

@@ -13,6 +13,8 @@ export interface Scope {
   route(schema: string, table: string): Route;
   /** The task omits some of its rows or changes, so it is meant to differ. */
   readonly isFiltered: (schema: string, table: string) => boolean;
+  /** The same for a sequence, which is copied whole and logs only inserts. */
+  readonly isSequenceFiltered: (schema: string, name: string) => boolean;
   /** The task omits some of these changes, and with them their cascades. */
   readonly omits: (schema: string, table: string, action: "update" | "delete") => boolean;
   /** Named like a table of gh-ost or pt-online-schema-change. */
@@ -27,6 +29,8 @@ export function scopeOfTask(config: SubtaskConfig, { ignoresSurplus = false } = 
   const isSame = (a: string, b: string) => (config.caseSensitive ? a === b : anyCase(a) === anyCase(b));
   const isFor = (rule: { schema: string; table: string }, schema: string, table: string) =>
     isSame(rule.schema, schema) && isSame(rule.table, table);
+  const isListed = (schema: string, table: string) =>
+    config.filteredTables?.some((name) => isSame(name, quoteTable(schema, table))) === true;
   const copiesSome = whereOf(config) !== "";
   const rules = config.expressionFilters.filter(
     (rule) => !ignoresSurplus || rule.insertValueExpr + rule.updateOldValueExpr + rule.updateNewValueExpr !== "",
@@ -37,9 +41,13 @@ export function scopeOfTask(config: SubtaskConfig, { ignoresSurplus = false } = 
     route: (schema, table) => router.route(schema, table),
     isFiltered: (schema, table) =>
       copiesSome ||
-      config.filteredTables?.some((name) => isSame(name, quoteTable(schema, table))) === true ||
+      isListed(schema, table) ||
       rules.some((rule) => isFor(rule, schema, table)) ||
       changes.some((eventType) => events.decide({ schema, table, eventType }) === "ignore"),
+    isSequenceFiltered: (schema, table) =>
+      isListed(schema, table) ||
+      rules.some((rule) => isFor(rule, schema, table) && rule.insertValueExpr !== "") ||
+      events.decide({ schema, table, eventType: "insert" }) === "ignore",
     omits: (schema, table, action) =>
       events.decide({ schema, table, eventType: action }) === "ignore" ||
       config.expressionFilters.some(
@@ -56,6 +64,7 @@ export function scopeOfSchemas(schemas: readonly string[]): Scope {
     includes: (schema) => schemas.includes(schema),
     route: (schema, table) => ({ schema, table, extracted: [] }),
     isFiltered: () => false,
+    isSequenceFiltered: () => false,
     omits: () => false,
     isToolName: () => false,
   };

@@ -59,11 +59,16 @@ test("a new sequence follows by itself, and at the latest before the status says
   expect(await stateIn(other)).toMatchObject([{ next_not_cached_value: "11" }]);
 });
 
-test("one whose changes are filtered stays as it is", async () => {
+test.each([
+  ["all dml", "1"],
+  ["insert", "1"],
+  ["update", "1001"],
+  ["delete", "1001"],
+])("under a filter for %s, the next number is %s", async (event, next) => {
   const config = await prepare(mariadb, other, { copied: `CREATE SEQUENCE s; ${parent}`, logged: inserts });
-  const filters = [{ schemaPattern: "d", tablePattern: "s", events: ["all dml"], sqlPatterns: [], action: "Ignore" as const }];
+  const filters = [{ schemaPattern: "d", tablePattern: "", events: [event], sqlPatterns: [], action: "Ignore" as const }];
   await using task = await follow({ ...config, filters });
   await vi.waitFor(() => expect(task.running.unit.status()).toMatchObject({ sync: { synced: true } }), 30_000);
   await task.running.unit.confirmSynced();
-  expect(await stateIn(other)).toMatchObject([{ next_not_cached_value: "1" }]);
+  expect(await stateIn(other)).toMatchObject([{ next_not_cached_value: next }]);
 });
