@@ -6,6 +6,7 @@ export interface Rhythm {
   readonly pauseMsMin: number;
   /** A slow look is followed by a pause this many times as long. */
   readonly pauseFactor: number;
+  readonly pauseMsMax?: number;
 }
 
 export interface Looker {
@@ -13,12 +14,10 @@ export interface Looker {
   readonly log: Logger;
 }
 
-const pauseMsMax = 300_000;
-
 /** Replication decides whether a server that does not answer is lost, so such a look is only repeated. */
 export async function lookRegularly(
   { clock, log }: Looker,
-  { pauseMsMin, pauseFactor }: Rhythm,
+  { pauseMsMin, pauseFactor, pauseMsMax = 300_000 }: Rhythm,
   look: () => Promise<void>,
   signal: AbortSignal,
 ): Promise<never> {

@@ -99,7 +99,7 @@ export function createRouter(rules: readonly RouteRule[], options: { readonly ca
 }
 
 /**
- * The reverse of `withRoutedReferences`, for a table that has its name from the source and its keys from the target. Many shards may be routed
+ * Undoes the routing of foreign keys, for a table that has its name from the source and its keys from the target. Many shards may be routed
  * to a parent, so those that `known` references come first, and then the one next to the table.
  */
 export function withSourceKeys(

@@ -19,7 +19,8 @@ export interface SequenceGuardOptions extends Pick<Looker, "log"> {
   readonly hasApplied: (position: Position) => boolean;
 }
 
-const rhythm = { pauseMsMin: 1000, pauseFactor: 25 };
+/** A look is also slow when it waits for replication, which is no reason to rest for long. */
+const rhythm = { pauseMsMin: 1000, pauseFactor: 25, pauseMsMax: 10_000 };
 /** A status waits no longer for it. */
 const confirmMsMax = 1000;
 
