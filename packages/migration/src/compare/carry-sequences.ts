@@ -38,14 +38,28 @@ export async function carrySequences(
     // The source may have restarted or replaced it since.
     const now = await stateAt(servers, source, signal);
     if (now.join() !== state.join() && !lagsBehind(state, now)) continue;
-    await servers.target.pool.execute(`DO SETVAL(${sqlName(target)}, ${state[0]}, 0, ${state.at(-1)})`, signal);
+    await raise(servers, target, state, signal);
   }
+}
+
+/** A number that somebody took in the target has left a cache there, which the source may have used since. Call it while nothing replicates. */
+export async function dropCachedNumbers(servers: Servers, pairings: readonly Pairing[], signal: AbortSignal): Promise<void> {
+  for (const { target } of pairings.filter(isSequence)) {
+    const state = await stateAt(servers, target, signal);
+    if (state.length > 0) await raise(servers, target, state, signal);
+  }
+}
+
+type State = readonly (string | null)[];
+
+async function raise(servers: Servers, target: TablePlace, state: State, signal: AbortSignal): Promise<void> {
+  await servers.target.pool.execute(`DO SETVAL(${sqlName(target)}, ${state[0]}, 0, ${state.at(-1)})`, signal);
 }
 
 const sqlName = ({ schema, name }: TablePlace) => bytesOf(quoteTable(schema, name));
 
 /** Empty if there is no such sequence, which the comparisons report. */
-async function stateAt(servers: Servers, place: TablePlace, signal: AbortSignal): Promise<readonly (string | null)[]> {
+async function stateAt(servers: Servers, place: TablePlace, signal: AbortSignal): Promise<State> {
   try {
     return (await servers.at(place.server).pool.query(`SELECT ${stateColumns} FROM ${sqlName(place)} LIMIT 1`, signal)).rows[0] ?? [];
   } catch (error) {

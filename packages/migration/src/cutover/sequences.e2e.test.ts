@@ -5,8 +5,9 @@ import { type Migration, startMigration } from "./testing/migration.ts";
 let migration: Migration;
 beforeAll(async () => {
   migration = await startMigration();
-  await migration.source.sql(`USE shop; CREATE SEQUENCE s NOCACHE;
-    CREATE TABLE sale (id INT PRIMARY KEY DEFAULT NEXTVAL(s), up INT, FOREIGN KEY (up) REFERENCES sale (id))`);
+  await migration.source.sql(`USE shop; CREATE SEQUENCE s NOCACHE; CREATE SEQUENCE cached;
+    CREATE TABLE sale (id INT PRIMARY KEY DEFAULT NEXTVAL(s), n INT UNIQUE DEFAULT NEXTVAL(cached), up INT,
+      FOREIGN KEY (up) REFERENCES sale (id))`);
   await migration.shows("cutover t --dry-run", "Verdict: ready");
 });
 afterAll(() => migration[Symbol.asyncDispose]());
@@ -31,6 +32,9 @@ test("a filter for updates leaves a sequence in the comparison", async () => {
 
 test("the new side continues after the numbers that were taken up to the switch, and so does the old one on return", async () => {
   const { source, target, dmctl, shows } = migration;
+  // A trial on the new side caches the numbers that the old side takes next.
+  await target.sql("DO NEXTVAL(store.cached)");
+  await source.sql(sell);
   const cutover = dmctl("cutover t --wait-read-only", "true");
   const waiting = shows("cutover t --status", "Waiting for you").then(() => true);
   while (!(await Promise.race([waiting, source.sql(sell).then(() => false)])));

@@ -6,6 +6,7 @@
  */
 
 import { formatDuration, timeLimit } from "@skein/base";
+import { dropCachedNumbers } from "../compare/carry-sequences.ts";
 import { logEnd } from "../compare/change-log.ts";
 import type { DbConfig } from "../config/subtask-config.ts";
 import { dmErrors } from "../errors.ts";
@@ -125,6 +126,7 @@ async function stopWrites(run: RunContext, proof: Proof, hasWayBack: boolean, si
   await faults.at("cutover:stopped");
   // Before the way back takes its position, so that it does not replicate these statements.
   await raiseCounters(run, live.pairings, signal);
+  await dropCachedNumbers(run.servers, live.pairings, signal);
   const wayBack = hasWayBack ? await prepareWayBack(run, live.pairings, signal) : null;
   const equalAt = await Promise.all(live.marks.map((_, at) => logEnd(run.servers.at(at), signal)));
   const { tables } = await live.changesSince(live.marks, signal);
