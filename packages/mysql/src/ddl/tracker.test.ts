@@ -232,6 +232,12 @@ test("events of a column change need the table as it was", () => {
   expect(events("alter table a auto_increment = 5 comment 'x'")).toEqual(["rebase auto id", "modify table comment"]);
 });
 
+test.each(["1.2345", "1e3"])("a SET that becomes a number with the default %s has its default modified", (value) => {
+  const before = tracked("create table a (s set('x','y'))").table("s", "a");
+  const statement = parseStatement(`alter table a modify s decimal(14,4) default ${value}`, { flavor: "mysql" });
+  expect(ddlEventTypes(statement, before)).toContain("modify default value");
+});
+
 describe("hostile text", () => {
   test("deep brackets take neither stack space nor quadratic time", () => {
     const deep = 200_000;

@@ -129,7 +129,7 @@ function canonicalValue(value: string, isNumber: boolean, type: ColumnType, flav
       return memberNamed(type, value) ?? value;
     }
     case "set": {
-      if (isNumber) return type.members?.filter((_, index) => (BigInt(digits) >> BigInt(index)) & 1n).join(",");
+      if (isNumber) return type.members?.filter((_, index) => (BigInt(decimalText(digits, 0) ?? 0) >> BigInt(index)) & 1n).join(",");
       const wanted = value.split(",").map((name) => memberNamed(type, name) ?? (name.trim() === "" ? "" : null));
       return wanted.includes(null) ? value : type.members?.filter((member) => wanted.includes(member)).join(",");
     }
