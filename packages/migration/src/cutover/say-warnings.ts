@@ -1,7 +1,9 @@
 /** The proof reads only rows, and the status loses its warnings when the task stops. */
+
 import type { Pairing } from "../compare/catalog.ts";
 import { compareDefinition, showTable } from "../compare/definitions.ts";
 import type { SubtaskConfig } from "../config/subtask-config.ts";
+import { tableKind } from "../copy/core/row-rules.ts";
 import { createRouter } from "../filter/core/router.ts";
 import { nameFolding, readServerDefaults } from "../sync/ddl/server-defaults.ts";
 import type { RunContext } from "./run-context.ts";
@@ -44,7 +46,7 @@ async function compareDefinitions(
   const warnings = [];
   for (const place of pairings.flatMap(({ table, sources }) => (table === null ? [] : sources)).filter(({ server }) => server === at)) {
     const own = await showTable(source.connection, place, signal);
-    if (own === null || own.definition.options?.includes("SEQUENCE=1") === true) continue;
+    if (own === null || tableKind(own.definition) === "sequence") continue;
     const { warning } = await compareDefinition(own, target.connection, names, signal);
     if (warning !== null) warnings.push(warning);
   }

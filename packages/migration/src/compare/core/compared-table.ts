@@ -14,6 +14,7 @@ import {
   typeFacts,
 } from "@skein/mysql";
 import { isVolatile } from "../../check/core/dependencies.ts";
+import { tableKind } from "../../copy/core/row-rules.ts";
 import { bytesOf, nameLiteral, textLiteral } from "../../target/core/meta-tables.ts";
 import { type ColumnForm, columnForm } from "./compared-column.ts";
 
@@ -133,7 +134,7 @@ function planColumns(sourceFacts: readonly TableFacts[], targetFacts: TableFacts
   const notNull = where(({ nullable }) => !nullable);
   const unique = uniqueKey(sources[0] ?? target, notNull);
   // A sequence logs only its new state, so nothing would name the row that it replaces.
-  const isSequence = target.definition.options?.includes("SEQUENCE=1") === true;
+  const isSequence = tableKind(target.definition) === "sequence";
   const key = isSequence ? [] : (unique ?? findable).filter((at) => findable.includes(at));
   const sortable = (at: number, place: number) =>
     columns[at]?.isOrdered === true && sides.every((side) => indexesOf(side).some(({ parts }) => parts[place] === at));

@@ -16,6 +16,7 @@ import {
   type TableDefinition,
   type TableMap,
 } from "@skein/mysql";
+import { tableKind } from "../../copy/core/row-rules.ts";
 import { listTables, logsCascades } from "../../copy/source/source.ts";
 import { dmErrors } from "../../errors.ts";
 import type { ExpressionFilter, RowFilter } from "../../expression/core/expression-filter.ts";
@@ -336,7 +337,7 @@ export class Tables {
     if ((await this.targetDefinition(route.schema, route.table, signal)) !== null) return false;
     // The source may have dropped or renamed it since.
     const present = await this.#past.present(schema, table, signal);
-    return present?.columns.length !== columns.length || present.options?.includes("SEQUENCE=1") === true;
+    return present?.columns.length !== columns.length || tableKind(present) === "sequence";
   }
 
   async #resolveWanted(map: TableMap, loggedSeconds: number, signal: AbortSignal): Promise<TableState> {
