@@ -5,7 +5,7 @@ import { tmpdir } from "node:os";
 import { join, resolve } from "node:path";
 import { PassThrough, Readable } from "node:stream";
 import { json as readJson } from "node:stream/consumers";
-import { type Child, freePorts, nodeWorld, terminalOf, type World } from "@skein/base";
+import { type Child, freePort, nodeWorld, terminalOf, type World } from "@skein/base";
 import { runDmctl } from "../../packages/migration/src/control/dmctl.ts";
 import type { QueryStatusMessage } from "../../packages/migration/src/wire/messages.ts";
 
@@ -38,27 +38,17 @@ export class MigrationCluster implements AsyncDisposable {
     this.folder = folder;
   }
 
-  static async start(options: {
-    readonly workers: number;
-    readonly masters?: number;
-    readonly workerFlags?: readonly string[];
-  }): Promise<MigrationCluster> {
+  static async start(options: { readonly workers: number; readonly workerFlags?: readonly string[] }): Promise<MigrationCluster> {
     const cluster = new MigrationCluster(await mkdtemp(join(tmpdir(), "skein-cluster-")));
-    const count = options.masters ?? 1;
-    const ports = await freePorts(cluster.world, count * 2);
-    const peers = Array.from({ length: count }, (_, i) => `master-${i + 1}=http://127.0.0.1:${ports[count + i]}`).join(",");
-    for (let i = 0; i < count; i++) {
-      const name = `master-${i + 1}`;
-      const flags = ["--name", name, "--master-addr", `127.0.0.1:${ports[i]}`, "--data-dir", join(cluster.folder, name), "--openapi"];
-      if (count > 1) flags.push("--peer-urls", `http://127.0.0.1:${ports[count + i]}`, "--initial-cluster", peers);
-      cluster.masters.push(cluster.#start("dm-master", name, `127.0.0.1:${ports[i]}`, flags));
-    }
+    const [name, address] = ["master-1", `127.0.0.1:${await freePort(cluster.world)}`];
+    const flags = ["--name", name, "--master-addr", address, "--data-dir", join(cluster.folder, name), "--openapi"];
+    cluster.masters.push(cluster.#start("dm-master", name, address, flags));
     for (let i = 0; i < options.workers; i++) await cluster.addWorker(`worker-${i + 1}`, options.workerFlags);
     return cluster;
   }
 
   async addWorker(name: string, flags: readonly string[] = []): Promise<Process> {
-    const [port] = await freePorts(this.world, 1);
+    const port = await freePort(this.world);
     const join_ = this.masters.map(({ address }) => address).join(",");
     const worker = this.#start("dm-worker", name, `127.0.0.1:${port}`, [
       "--name",

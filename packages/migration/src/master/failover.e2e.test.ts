@@ -209,7 +209,6 @@ describe("a migration whose processes come and go", () => {
   test("a master joins two others, is listed, and is taken out again", async () => {
     const masters = await startMasters(2);
     const [first] = masters as [Process];
-    await until("a leader serves", () => ask(first, "ListMember", { leader: true }));
     const [port, peer] = [await freePort(world), await freePort(world)];
     const join_ = masters.map(({ address }) => address).join(",");
     const third = await start("dm-master", "m3", port, [

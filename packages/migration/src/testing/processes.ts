@@ -53,6 +53,7 @@ export function createProcessCluster(world: World) {
     return each;
   }
 
+  /** Returns once each of them answers: one may open its port long after the others have formed a majority. */
   async function startMasters(count: number, more: readonly string[] = []): Promise<Process[]> {
     await makeFolder();
     const ports = await Promise.all(Array.from({ length: count * 2 }, () => freePort(world)));
@@ -64,6 +65,7 @@ export function createProcessCluster(world: World) {
       if (count > 1) flags.push("-peer-urls", `http://127.0.0.1:${ports[count + at]}`, "-initial-cluster", cluster);
       masters.push(await start("dm-master", name, ports[at] as number, flags));
     }
+    for (const master of masters) await until(`${master.name} answers`, () => ask(master, "ListMember", { leader: true }), 60_000);
     return masters;
   }
 
