@@ -1,3 +1,4 @@
+import { createSocket } from "node:dgram";
 import type { World } from "./world.ts";
 
 /** Below Linux's ephemeral range (32768 and up), where an outgoing connection could take the port before it is used. */
@@ -5,26 +6,24 @@ const lowest = 15_000;
 const highest = 32_000;
 const triesMax = 200;
 
-/** A port looks free until its server has started, so none is handed out twice. */
-const handedOut = new Set<number>();
-/** Counting up from a random start meets another process's ports far less often than drawing each at random. */
-let lastPort: number | null = null;
-
-/** A loopback port that is not `reserved` and was free a moment ago; another process may take it before it is used. */
+/** A loopback port that is free and not `reserved`. No caller on this machine gets it again while this process runs. */
 export async function freePort(world: World, reserved: readonly number[] = []): Promise<number> {
   for (let tries = 0; tries < triesMax; tries++) {
-    lastPort ??= world.random.between(lowest, highest);
-    const port = lastPort < highest ? lastPort + 1 : lowest;
-    lastPort = port;
-    const isNew = !reserved.includes(port) && !handedOut.has(port);
-    handedOut.add(port);
-    if (isNew && (await isPortFree(world, port))) return port;
-    // Counting on past another process's ports would lead to the very one that it takes next.
-    lastPort = null;
+    const port = world.random.between(lowest, highest);
+    if (!reserved.includes(port) && (await claim(port)) && (await isPortFree(world, port))) return port;
   }
   const listener = await world.network.listen({ host: "127.0.0.1", port: 0 }, (stream) => stream.destroy());
   await listener.close();
   return listener.port;
+}
+
+/** A TCP port looks free until its server has started, and during a restart. Holding the UDP port of the same number marks it as given out. */
+function claim(port: number): Promise<boolean> {
+  const socket = createSocket("udp4").unref();
+  return new Promise((resolve) => {
+    socket.once("error", () => socket.close(() => resolve(false)));
+    socket.bind({ address: "127.0.0.1", port, exclusive: true }, () => resolve(true));
+  });
 }
 
 export function freePorts(world: World, count: number): Promise<number[]> {
