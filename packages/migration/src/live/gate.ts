@@ -1,6 +1,6 @@
 /** Holds or ends a binlog stream, only ever between two transactions. */
 import type { BinlogEvent, Position } from "@skein/mysql";
-import type { StreamGate } from "../sync/sync-unit.ts";
+import type { StreamGate } from "../sync/run/unit-parts.ts";
 import type { Throttle } from "./throttle.ts";
 
 /** Asked between transactions. `next` is the first event of the following one, if that has arrived. */

@@ -13,7 +13,7 @@ import { endpointOf } from "../../endpoint.ts";
 import { openTarget } from "../../target/target.ts";
 import { plainStart, testSubtask } from "../../testing/subtask.ts";
 import { openUnit } from "../../worker/open-unit.ts";
-import { targetConfig } from "../run-settings.ts";
+import { targetConfig } from "../run/run-settings.ts";
 import type { CopyWatermarks } from "../tables/tables.ts";
 import { catchUp, copyWith, doubtsOf, prepare } from "../testing/history.ts";
 import { contents, expectEqual, hasStarted, never, start, synced, world } from "../testing/running-unit.ts";

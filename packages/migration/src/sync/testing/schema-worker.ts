@@ -1,4 +1,4 @@
-/** One run of a worker, put together as `sync-unit.ts` does, from the task and what the target has stored. Only the servers are fakes. */
+/** One run of a worker, put together as `run/pipeline.ts` does, from the task and what the target has stored. Only the servers are fakes. */
 import type { World } from "@skein/base";
 import { type Connection, createSchemaTracker, type Position } from "@skein/mysql";
 import { scopeOfTask } from "../../compare/core/scope.ts";

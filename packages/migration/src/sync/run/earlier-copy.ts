@@ -1,13 +1,13 @@
 /** A task that is started again in another `task-mode` keeps its records in the target, and must not replicate as if it had none. */
 
 import { formatPosition, type Position, quoteTable } from "@skein/mysql";
-import { loadCopyState } from "../copy/copy-store.ts";
-import { isHalfLoaded } from "../copy/dump/loaded-dump.ts";
-import { dmErrors } from "../errors.ts";
-import type { TableFilter } from "../filter/core/table-filter.ts";
-import type { Target } from "../target/target.ts";
-import { isAtStartTime, type StartPointFacts, watermarksOf } from "./log/start-point.ts";
-import type { CopyWatermarks } from "./tables/tables.ts";
+import { loadCopyState } from "../../copy/copy-store.ts";
+import { isHalfLoaded } from "../../copy/dump/loaded-dump.ts";
+import { dmErrors } from "../../errors.ts";
+import type { TableFilter } from "../../filter/core/table-filter.ts";
+import type { Target } from "../../target/target.ts";
+import { isAtStartTime, type StartPointFacts, watermarksOf } from "../log/start-point.ts";
+import type { CopyWatermarks } from "../tables/tables.ts";
 
 export interface EarlierCopyFacts
   extends Pick<StartPointFacts, "config" | "order" | "flavor" | "options" | "copy" | "stored" | "warnings"> {

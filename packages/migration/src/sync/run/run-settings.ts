@@ -1,11 +1,11 @@
 /** What a run of replication takes from the task and from its two servers before it starts. */
 import { type Connection, createSchemaTracker, type SchemaTracker } from "@skein/mysql";
-import type { SubtaskConfig } from "../config/subtask-config.ts";
-import { endpointOf } from "../endpoint.ts";
-import { lenientMode } from "../target/core/strictness.ts";
-import { type Target, type TargetConfig } from "../target/target.ts";
-import { readCollationNames, readServerDefaults, type ServerDefaults } from "./ddl/server-defaults.ts";
-import type { ApplierOptions } from "./rows/applier.ts";
+import type { SubtaskConfig } from "../../config/subtask-config.ts";
+import { endpointOf } from "../../endpoint.ts";
+import { lenientMode } from "../../target/core/strictness.ts";
+import { type Target, type TargetConfig } from "../../target/target.ts";
+import { readCollationNames, readServerDefaults, type ServerDefaults } from "../ddl/server-defaults.ts";
+import type { ApplierOptions } from "../rows/applier.ts";
 
 /** Properties reported by the source server. */
 interface SourceFacts {

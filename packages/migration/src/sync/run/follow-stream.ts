@@ -2,24 +2,24 @@
 
 import { type Logger, TaskGroup, type World } from "@skein/base";
 import { type Position, quoteTable } from "@skein/mysql";
-import { rebuildFullText } from "../copy/tables/full-text.ts";
-import { dmErrors } from "../errors.ts";
-import type { SourceShards } from "../shard/source-shards.ts";
-import { comparedKey } from "../target/row-warning-store.ts";
-import type { Target } from "../target/target.ts";
-import type { ComparisonQueue } from "./guards/core/altered-tables.ts";
-import type { RowWarnings } from "./guards/row-warnings.ts";
-import type { LogOrder } from "./log/core/log-order.ts";
-import type { LogReader } from "./log/log-reader.ts";
-import { lookRegularly } from "./look-regularly.ts";
-import type { Progress } from "./progress.ts";
-import type { Applier } from "./rows/applier.ts";
-import { watchPlans } from "./rows/watch-plans.ts";
-import type { Statements } from "./statements.ts";
-import type { Tables } from "./tables/tables.ts";
-import type { OutdatedTable, TargetDefinitions } from "./tables/target-definitions.ts";
+import { rebuildFullText } from "../../copy/tables/full-text.ts";
+import { dmErrors } from "../../errors.ts";
+import type { SourceShards } from "../../shard/source-shards.ts";
+import { comparedKey } from "../../target/row-warning-store.ts";
+import type { Target } from "../../target/target.ts";
+import type { ComparisonQueue } from "../guards/core/altered-tables.ts";
+import type { RowWarnings } from "../guards/row-warnings.ts";
+import type { LogOrder } from "../log/core/log-order.ts";
+import type { LogReader } from "../log/log-reader.ts";
+import { lookRegularly } from "../look-regularly.ts";
+import type { Progress } from "../progress.ts";
+import type { Applier } from "../rows/applier.ts";
+import { watchPlans } from "../rows/watch-plans.ts";
+import type { Statements } from "../statements.ts";
+import type { Tables } from "../tables/tables.ts";
+import type { OutdatedTable, TargetDefinitions } from "../tables/target-definitions.ts";
 
-type Work = (signal: AbortSignal) => Promise<void>;
+export type Work = (signal: AbortSignal) => Promise<void>;
 
 export interface StreamParts {
   readonly clock: World["clock"];
