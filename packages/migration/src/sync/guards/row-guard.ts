@@ -17,7 +17,7 @@ import { describeDifference } from "../../compare/core/rows.ts";
 import { SampleWindow } from "../../compare/core/sample-window.ts";
 import { type Scope, scopeOfTask } from "../../compare/core/scope.ts";
 import { type Confirmed, LiveComparison, type LiveOptions, type WatchedTable } from "../../compare/live-comparison.ts";
-import { isSmall, oneStatementRowsMax } from "../../compare/row-comparer.ts";
+import { isSmall, oneStatementRowsMax, sampleRows } from "../../compare/row-comparer.ts";
 import { countRows, type RowCounts } from "../../compare/row-counts.ts";
 import { createServers, type Servers } from "../../compare/servers.ts";
 import { settle } from "../../compare/task-comparison.ts";
@@ -76,6 +76,8 @@ const passPauseMsMin = 60_000;
 const passPauseMsMax = 86_400_000;
 /** Any statement may have copied a table of this size too quickly for its duration to tell. */
 const alteredRowsMax = 1_000_000;
+/** A table that has no parts to take turns is compared whole in one of this many passes, which reads no more than its samples would. */
+const passesPerWhole = oneStatementRowsMax / sampleRows;
 const pollMs = 200;
 const retryMs = 5000;
 const triesMax = 3;
@@ -89,11 +91,13 @@ export class RowGuard {
   readonly #turns: Map<string, Turns>;
   #isListed: boolean;
   #nextPassMs: number;
+  #passCount: number;
 
   /** `former`: the guard before replication began again by itself, which is no new start. */
   constructor(options: RowGuardOptions, former: RowGuard | null) {
     const left = former?.waiting ?? null;
     this.#turns = former === null ? new Map<string, Turns>() : former.#turns;
+    this.#passCount = former === null ? 0 : former.#passCount;
     this.#options = options;
     this.#isListed = left !== null;
     this.#nextPassMs = options.world.clock.monotonicMs() + passPauseMsMin;
@@ -114,7 +118,9 @@ export class RowGuard {
         const isPass = !this.#isListed || startedMs >= this.#nextPassMs;
         if (isPass || altered.size > 0) await this.#round(isPass, signal);
         const endedMs = world.clock.monotonicMs();
-        if (isPass) this.#nextPassMs = endedMs + Math.min(passPauseMsMax, passPauseMsMin + (endedMs - startedMs) * passPauseFactor);
+        if (!isPass) continue;
+        this.#nextPassMs = endedMs + Math.min(passPauseMsMax, passPauseMsMin + (endedMs - startedMs) * passPauseFactor);
+        this.#passCount++;
       } catch (error) {
         signal.throwIfAborted();
         // Replication has its own connections and decides whether a server is lost.
@@ -172,7 +178,8 @@ export class RowGuard {
       const hasParts = table.hasShortRanges || bySourceKey(table) !== null;
       const isSmallerThan = (rowsMax?: number) => isSmall(servers, table, signal, rowsMax);
       const wantsAll = hasParts && (isRebuilt || (isAltered && (await isSmallerThan(alteredRowsMax))));
-      const isWhole = (wantsAll && table.hasShortRanges) || (await isSmallerThan(isAltered && !hasParts ? oneStatementRowsMax : undefined));
+      const isWholeDue = !hasParts && (isAltered || this.#passCount % passesPerWhole === 0);
+      const isWhole = (wantsAll && table.hasShortRanges) || (await isSmallerThan(isWholeDue ? oneStatementRowsMax : undefined));
       const sample = isWhole ? undefined : wantsAll ? new SampleWindow({ hasAllKeys: true }) : this.#turnsOf(id).window;
       const { areIdle } = this.#options.filterEffects;
       const sharesTarget = await mayHaveOthersRows(this.#options, pairing, signal);
