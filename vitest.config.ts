@@ -21,6 +21,8 @@ const kind = (name: string, include: string[], exclude: string[], timeoutMs: num
     exclude: ["**/node_modules/**", ...exclude],
     testTimeout: timeoutMs,
     hookTimeout: timeoutMs,
+    // The default of one second is shorter than an election, or than a pause of a busy machine.
+    expect: { poll: { timeout: 30_000 } },
     env: { SKEIN_DATABASE_FOLDER: process.env["SKEIN_DATABASE_FOLDER"] ?? databaseFolder() },
     pool: "forks" as const,
     // Pure tests share their processes: importing the packages anew for each file takes longer than most of the tests.
