@@ -184,13 +184,22 @@ class Cluster implements RegionCluster {
   async #untilLed(): Promise<void> {
     const endMs = this.#world.clock.monotonicMs() + readyTimeoutMs;
     const { signal } = this.#options;
-    while ((await this.ask("/pd/api/v1/leader", signal)) === null) {
+    while (!(await this.#allKnowLeader())) {
       signal?.throwIfAborted();
       for (const { name, state } of this.pds) if (state === "dead") throw new Error(`${name} exited unexpectedly\n${await this.logs()}`);
       if (this.#world.clock.monotonicMs() > endMs)
         throw new Error(`no placement driver leader after ${readyTimeoutMs / 1000} s\n${await this.logs()}`);
       await this.#world.clock.sleep(100, signal); // there is no event to wait for
     }
+  }
+
+  /** One may open its port long after the others have elected a leader. */
+  async #allKnowLeader(): Promise<boolean> {
+    const { signal, tls } = this.#options;
+    const running = this.pds.filter(({ state }) => state === "runs");
+    const ask = ({ address }: RegionProcess) =>
+      httpCall(this.#world, address, "GET", "/pd/api/v1/leader", "", signal, tls).catch(() => null);
+    return running.length > 0 && (await Promise.all(running.map(ask))).every((answer) => answer?.status === 200);
   }
 
   find(name: string): RegionProcess {
