@@ -16,8 +16,17 @@ export interface SequencePair {
 
 export const isSequence = ({ table }: Pairing): boolean => table !== null && tableKind(table.target.definition) === "sequence";
 
-export const sequencesIn = (pairings: readonly Pairing[]): SequencePair[] =>
-  pairings.filter(isSequence).flatMap(({ sources, target }) => sources.map((source) => ({ source, target })));
+/** `caughtUp`, after the sequences among the `pairings` have been carried. */
+export async function caughtUpWithSequences<T>(
+  servers: Servers,
+  pairings: readonly Pairing[],
+  caughtUp: () => Promise<T>,
+  signal: AbortSignal,
+): Promise<T> {
+  const pairs = pairings.filter(isSequence).flatMap(({ sources, target }) => sources.map((source) => ({ source, target })));
+  await carrySequences(servers, pairs, caughtUp, signal);
+  return await caughtUp();
+}
 
 /** `caughtUp` waits until the target has all that the sources have logged. It is called only if a sequence is behind. */
 export async function carrySequences(

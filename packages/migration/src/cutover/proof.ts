@@ -2,7 +2,7 @@
  * Shows that both sides are equal. All rows are compared while the application still writes. Once the source is read-only, only the
  * rows that any server's log has named since then are left.
  */
-import { carrySequences, isSequence, sequencesIn } from "../compare/carry-sequences.ts";
+import { caughtUpWithSequences, isSequence } from "../compare/carry-sequences.ts";
 import type { Pairing } from "../compare/catalog.ts";
 import { logEnd, whyLogIncomplete } from "../compare/change-log.ts";
 import type { KeptRows } from "../compare/core/kept-rows.ts";
@@ -85,10 +85,7 @@ export async function completeProof(run: RunContext, proof: Proof, signal: Abort
 
 async function catchUp({ task, servers, request, say }: RunContext, { live, kept }: Proof, signal: AbortSignal): Promise<void> {
   const accepted = request.allowExtra ? kept : () => null;
-  const ends = async () => {
-    await carrySequences(servers, sequencesIn(live.pairings), () => drain(task, servers, signal), signal);
-    return await drain(task, servers, signal);
-  };
+  const ends = () => caughtUpWithSequences(servers, live.pairings, () => drain(task, servers, signal), signal);
   for (const { text } of await settleWithoutExtraRows(live, ends, accepted, signal)) say(`Warning: ${text}. They are accepted.`);
   const differences = describeDifferences(live);
   for (const line of differences) say(line);

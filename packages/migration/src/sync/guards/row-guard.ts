@@ -8,7 +8,7 @@
 
 import type { CodedError, Logger, World } from "@skein/base";
 import type { Position } from "@skein/mysql";
-import { carrySequences, sequencesIn } from "../../compare/carry-sequences.ts";
+import { caughtUpWithSequences } from "../../compare/carry-sequences.ts";
 import { listTables, type Pairing, readCatalog } from "../../compare/catalog.ts";
 import type { LogMark } from "../../compare/change-log.ts";
 import { keysOfRows } from "../../compare/core/changes.ts";
@@ -222,10 +222,7 @@ export class RowGuard {
     signal: AbortSignal,
   ): Promise<Finding> {
     const { world, warnings } = this.#options;
-    const ends = async () => {
-      await carrySequences(servers, sequencesIn([pairing]), () => this.#caughtUp(servers, signal), signal);
-      return [await this.#caughtUp(servers, signal)];
-    };
+    const ends = () => caughtUpWithSequences(servers, [pairing], async () => [await this.#caughtUp(servers, signal)], signal);
     const scopes = [this.#scope((id) => id === pairing.id)];
     const rest = (workedMs: number, own: AbortSignal) => this.#rest(workedMs, own);
     // Each change of a parent would start the scan again. A cascade that is on its way has arrived by the second look.

@@ -3,6 +3,7 @@ import {
   type AlterTable,
   type DdlStatement,
   findColumn,
+  partitionNames,
   type QueryEvent,
   quoteTable,
   type StatementOutline,
@@ -106,7 +107,7 @@ export function refuseKeyPartitions({ changes }: AlterTable, table: TableDefinit
   const partitioning = table?.partitioning ?? "";
   const [, sub, key] = /(?:^\s*(?:PARTITION BY )?|(SUB)PARTITION BY )(?:LINEAR )?KEY[^(]*\(([^)]*)\)/i.exec(partitioning) ?? [];
   const isHashed = (name: string) =>
-    sub === undefined || !new RegExp(`\\bPARTITION \`?${RegExp.escape(name)}\`? VALUES`, "i").test(partitioning);
+    sub === undefined || !partitionNames(partitioning).some((own) => own.toLowerCase() === name.toLowerCase());
   const movesRows = changes.some(
     (change) => change.kind === "exchangePartition" || (change.kind === "truncatePartition" && change.names.some(isHashed)),
   );
