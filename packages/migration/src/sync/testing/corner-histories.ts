@@ -209,6 +209,16 @@ export const toMysql: Record<string, History> = {
     copied: "",
     logged: "CREATE TABLE t (v INT CHECK (v > 0), CHECK (v < 100)); ALTER TABLE t MODIFY v BIGINT; INSERT INTO t VALUES (-1)",
   },
+  "a check ends with all its columns": {
+    copied: `CREATE TABLE t (k INT, a INT, b INT, c INT, e INT, f INT, g INT,
+      CHECK (a < b), CONSTRAINT named CHECK (c < e), CHECK (k > 0), CHECK (f < g)); INSERT t (k) VALUES (1)`,
+    logged: `ALTER TABLE t DROP a, DROP B; ALTER TABLE t DROP c, DROP e, DROP CONSTRAINT named; ALTER TABLE t DROP f, DROP g, ADD f INT, ADD g INT;
+      ALTER TABLE t ADD a INT, ADD b INT, DROP k, ADD k INT; INSERT t (k, a, b, f, g) VALUES (0, 2, 1, 2, 1)`,
+  },
+  "a column is dropped together with its check": {
+    copied: "CREATE TABLE t (k INT, a INT, CONSTRAINT positive CHECK (a > 0)); INSERT t VALUES (1, 1)",
+    logged: "ALTER TABLE t DROP a, DROP CONSTRAINT positive; INSERT t VALUES (2)",
+  },
   "id 0 stays": { copied: twoRows, logged: "SET sql_mode = 'NO_AUTO_VALUE_ON_ZERO'; ALTER TABLE t MODIFY k INT AUTO_INCREMENT" },
   "clauses that depend on later ones": {
     copied: twoRows,

@@ -133,15 +133,15 @@ export function alterTable(table: TableDefinition, changes: readonly AlterChange
   const repeated = repeatedName(columns);
   if (repeated !== undefined) refuse("duplicateColumn", repeated, "duplicate column name");
 
-  // A check that uses only a dropped column is dropped with it.
+  dropConstraints(draft, changes, refuse);
+  // A check that uses only dropped columns is dropped with them.
   if (gone.size > 0) {
     draft.checks = draft.checks.filter((check) => {
       const named = columnsIn(check.expression, oldColumns, context.flavor);
-      return named.size !== 1 || ![...named].every((name) => gone.has(name));
+      return named.size === 0 || ![...named].every((name) => gone.has(name));
     });
   }
   if (renames.size > 0) renameInExpressions(draft, renames, context.flavor);
-  dropConstraints(draft, changes, refuse);
   keepKeys(draft, context, changes, { oldColumns, gone, renames, replaced }, refuse);
 
   const added = changes.flatMap((change) => ofColumns.get(change) ?? addedConstraint(change, draft) ?? []);

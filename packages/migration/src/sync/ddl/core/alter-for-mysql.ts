@@ -33,7 +33,19 @@ export function alterForTidb(statement: AlterTable, table: AlteredTable): AlterT
 }
 
 function commonChanges({ changes }: AlterTable, table: AlteredTable): Change[] {
-  return changes.flatMap((change) => [...checkChanges(change, table), withWholeColumn(withNullDefault(change, table.after), table.target)]);
+  const own = (change: Change) => withWholeColumn(withNullDefault(change, table.after), table.target);
+  return [...endedChecks(changes, table.target), ...changes.flatMap((change) => [...checkChanges(change, table), own(change)])];
+}
+
+/** MariaDB drops a check together with all its columns, MySQL only with its single one. */
+function endedChecks(changes: readonly Change[], target: TableDefinition): Change[] {
+  const isDropped = (name: string, ...kinds: Change["kind"][]) =>
+    changes.some((change) => kinds.includes(change.kind) && "name" in change && change.name.toLowerCase() === name.toLowerCase());
+  return target.checks.flatMap(({ name, expression }): Change[] => {
+    const used = target.columns.filter((column) => mentions(expression, column.name));
+    const areGone = used.every((column) => isDropped(column.name, "dropColumn"));
+    return used.length > 1 && areGone && !isDropped(name, "dropCheck", "dropConstraint") ? [{ kind: "dropCheck", name }] : [];
+  });
 }
 
 /** Whether a key needs a hash or a prefix, and which hash, depends on its columns. It is replaced when they change. */
