@@ -570,3 +570,19 @@ test("a source that shows the default row format, and a target that passes over 
     await Promise.all([mysql.sql("SET GLOBAL show_create_table_verbosity = DEFAULT"), other.sql("SET GLOBAL sql_if_exists = DEFAULT")]);
   }
 });
+
+test("an index is renamed from the name that a second foreign key gave it", async () => {
+  const history = {
+    copied: `${parent}; CREATE TABLE t (p INT, FOREIGN KEY (p) REFERENCES p (id))`,
+    logged: "ALTER TABLE t ADD CONSTRAINT f FOREIGN KEY (p) REFERENCES p (id); ALTER TABLE t RENAME INDEX f TO g; INSERT t VALUES (1)",
+  };
+  await check(mariadb, other, history);
+  await check(mysql, other, history);
+  await check(mariadb, mysql, history);
+});
+
+test("MySQL exchanges the names of two indexes", () =>
+  check(mysql, other, {
+    copied: "CREATE TABLE t (m INT, n INT, UNIQUE a (m), KEY b (n))",
+    logged: "ALTER TABLE t RENAME INDEX a TO b, RENAME INDEX b TO a; ALTER TABLE t DROP INDEX b; INSERT t VALUES (1, 1), (1, 2)",
+  }));

@@ -265,7 +265,7 @@ function keepKeys(draft: Draft, context: BuildContext, changes: readonly AlterCh
   const dropped = new Set(changes.flatMap((change) => (change.kind === "dropIndex" ? [change.name.toLowerCase()] : [])));
   const newName = (column: string) => columns.renames.get(column.toLowerCase()) ?? column;
   draft.indexes = draft.indexes.filter((index) => !dropped.has(index.name.toLowerCase()));
-  for (const change of changes) if (change.kind === "renameIndex") renameIndex(draft, change, refuse);
+  renameIndexes(draft, changes, refuse);
   const kept: IndexDefinition[] = [];
   for (const index of draft.indexes) {
     const parts: IndexPart[] = [];
@@ -291,14 +291,18 @@ function keepKeys(draft: Draft, context: BuildContext, changes: readonly AlterCh
   draft.foreignKeys = draft.foreignKeys.map((key) => ({ ...key, columns: key.columns.map(newName) }));
 }
 
-function renameIndex(draft: Draft, change: { from: string; to: string; ifExists?: true }, refuse: Refuse): void {
-  const position = draft.indexes.findIndex((index) => sameName(index.name, change.from));
-  const index = draft.indexes[position];
-  if (index !== undefined) {
-    // An explicitly named key no longer counts as generated.
-    const { generated: _, ...rest } = index;
-    draft.indexes[position] = { ...rest, name: change.to };
-  } else if (!change.ifExists) refuse("unknownKey", change.from, `unknown key ${change.from}`);
+/** All at once, so that names can be exchanged. */
+function renameIndexes(draft: Draft, changes: readonly AlterChange[], refuse: Refuse): void {
+  const before = [...draft.indexes];
+  for (const change of changes) {
+    if (change.kind !== "renameIndex") continue;
+    const index = before.find(({ name }) => sameName(name, change.from));
+    if (index !== undefined) {
+      // An explicitly named key no longer counts as generated.
+      const { generated: _, ...rest } = index;
+      draft.indexes[before.indexOf(index)] = { ...rest, name: change.to };
+    } else if (!change.ifExists) refuse("unknownKey", change.from, `unknown key ${change.from}`);
+  }
 }
 
 /** Generated columns, checks, defaults and keys on expressions name columns. */

@@ -31,6 +31,12 @@ export function replacementOf(
 ): AlterChange | null {
   if (has(present.indexes, index.name) || later.some((statement) => mayRemove(statement, index))) return null;
   if (after.indexes.some((other) => serves(other, index))) return { kind: "dropIndex", name: index.name };
+  // The present table no longer shows a name that the next change of indexes has replaced.
+  const next = later.find(changesIndexes);
+  const renamed = next?.kind === "alterTable" ? next.changes.flatMap((change) => (change.kind === "renameIndex" ? change.from : [])) : [];
+  const foreignKeys = after.foreignKeys.filter(({ name }) => !has(after.indexes, name) && renamed.some((from) => sameName(from, name)));
+  const heir = foreignKeys.find((key) => isForeignKeyIndex(index, { foreignKeys: [key] }));
+  if (heir !== undefined) return { kind: "renameIndex", from: index.name, to: heir.name };
   const successor = present.indexes.find((other) => columnsOf(other) === columnsOf(index) && !has(after.indexes, other.name));
   // That of a key without a name is named after its column, as one that a later statement adds may be.
   if (successor === undefined || (!has(after.foreignKeys, successor.name) && later.some(changesIndexes))) return null;
