@@ -1,4 +1,5 @@
 /** Lost and doubled rows that no sample covers are found by counting. */
+import type { World } from "@skein/base";
 import { type DatabaseServer, openSql, startMariadb, startMysql } from "@skein/servers";
 import { afterAll, beforeAll, describe, expect, test } from "vitest";
 import { readCatalog } from "../../compare/catalog.ts";
@@ -7,9 +8,9 @@ import { scopeOfTask } from "../../compare/core/scope.ts";
 import { countRows } from "../../compare/row-counts.ts";
 import { createServers } from "../../compare/servers.ts";
 import type { SubtaskConfig } from "../../config/subtask-config.ts";
-import { hugeTable, largeTable } from "../testing/corner-histories.ts";
-import { prepare, warningsOf } from "../testing/history.ts";
-import { never, world } from "../testing/running-unit.ts";
+import { largeTable } from "../testing/corner-histories.ts";
+import { comparingRows, prepare, warningsOf } from "../testing/history.ts";
+import { comparedWarnings, never, start, synced, world } from "../testing/running-unit.ts";
 
 const started = new AsyncDisposableStack();
 let mariadb: DatabaseServer;
@@ -38,22 +39,38 @@ describe.each([
   ["to MariaDB", () => [mysql, mariadb] as const],
 ])("%s", (_name, pair) => {
   test.each([
-    ["no key", "INSERT d.t VALUES (22000, 0)", 204_801, hugeTable],
-    ["a key", "DELETE FROM d.t WHERE id = 22000", 25_599, largeTable("id INT PRIMARY KEY, v INT")],
-  ])("with %s, %s in the target is reported until the counts agree", async (_key, damage, count, copied) => {
-    const config = await prepare(...pair(), { copied, logged: "DO 0" });
+    ["id INT", "INSERT d.t VALUES (22000, 0)", 25_601],
+    ["id INT PRIMARY KEY", "DELETE FROM d.t WHERE id = 22000", 25_599],
+  ])("with %s, %s in the target is reported until the counts agree", async (id, damage, count) => {
+    const config = await prepare(...pair(), { copied: largeTable(`${id}, v INT`), logged: "DO 0" });
     await pair()[1].sql(damage);
     expect(await warningsOf(config)).toMatchObject([{ code: 36188, detail: expect.stringContaining(`has ${count} rows`) }]);
     await pair()[1].sql("DELETE FROM d.t WHERE id = 22000; INSERT d.t VALUES (22000, 0)");
     expect(await warningsOf(config)).toEqual([]);
   });
 
-  test("an unlogged update of a table without a key, which no count shows, is reported", async () => {
+  test("an unlogged update of a table without a key, which no count shows, is reported in the second turn", async () => {
     const config = await prepare(...pair(), { copied: largeTable("id INT, v INT"), logged: "DO 0" });
     await pair()[0].sql("SET sql_log_bin = 0; UPDATE d.t SET v = 1 WHERE id = 22000; SET sql_log_bin = 1");
-    expect(await warningsOf(config)).toMatchObject([{ code: 36174 }]);
-    await pair()[1].sql("UPDATE d.t SET v = 1 WHERE id = 22000");
-    expect(await warningsOf(config)).toEqual([]);
+    let skippedMs = 0;
+    const clock: World["clock"] = {
+      ...world.clock,
+      monotonicMs: () => world.clock.monotonicMs() + skippedMs,
+      // A comparison rests for longer if it seems to have worked for a day.
+      sleep: (ms, signal) => world.clock.sleep(Math.min(ms, 1000), signal),
+    };
+    const running = start(comparingRows(config), "w1", { ...world, clock });
+    const aDayLater = () => {
+      skippedMs += 86_400_000;
+      return comparedWarnings(running);
+    };
+    try {
+      await synced(running, config);
+      expect(await comparedWarnings(running)).toEqual([]);
+      await expect.poll(aDayLater, { interval: 1000, timeout: 120_000 }).toMatchObject([{ code: 36174 }]);
+    } finally {
+      await running.kill();
+    }
   });
 
   test("a gap counts only if it exceeds the changes during the count", async () => {

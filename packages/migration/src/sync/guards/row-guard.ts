@@ -76,7 +76,7 @@ const passPauseMsMin = 60_000;
 const passPauseMsMax = 86_400_000;
 /** Any statement may have copied a table of this size too quickly for its duration to tell. */
 const alteredRowsMax = 1_000_000;
-/** A table that has no parts to take turns is compared whole in one of this many passes, which reads no more than its samples would. */
+/** A table that has no parts to take turns is compared whole in one of this many passes, which reads no more than samples would. */
 const passesPerWhole = oneStatementRowsMax / sampleRows;
 const pollMs = 200;
 const retryMs = 5000;
@@ -178,7 +178,7 @@ export class RowGuard {
       const hasParts = table.hasShortRanges || bySourceKey(table) !== null;
       const isSmallerThan = (rowsMax?: number) => isSmall(servers, table, signal, rowsMax);
       const wantsAll = hasParts && (isRebuilt || (isAltered && (await isSmallerThan(alteredRowsMax))));
-      const isWholeDue = !hasParts && (isAltered || this.#passCount % passesPerWhole === 0);
+      const isWholeDue = !hasParts && (isAltered || this.#passCount % passesPerWhole === 1);
       const isWhole = (wantsAll && table.hasShortRanges) || (await isSmallerThan(isWholeDue ? oneStatementRowsMax : undefined));
       const sample = isWhole ? undefined : wantsAll ? new SampleWindow({ hasAllKeys: true }) : this.#turnsOf(id).window;
       const { areIdle } = this.#options.filterEffects;

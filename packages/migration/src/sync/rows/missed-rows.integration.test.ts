@@ -2,7 +2,7 @@
 
 import { type DatabaseServer, startMariadb, startMysql } from "@skein/servers";
 import { afterAll, beforeAll, describe, expect, test } from "vitest";
-import { hugeTable, largeTable } from "../testing/corner-histories.ts";
+import { largeTable } from "../testing/corner-histories.ts";
 import { comparingRows, doubtsOf, prepare, warningsOf } from "../testing/history.ts";
 import { comparedWarnings, expectEqual, start, synced, world } from "../testing/running-unit.ts";
 
@@ -14,6 +14,8 @@ beforeAll(async () => {
   [mariadb, mysql] = await Promise.all([startMariadb(world).then(own), startMysql(world).then(own)]);
 });
 afterAll(() => servers.disposeAsync());
+
+const hugeTable = `${largeTable("id INT, v INT")}${"; INSERT t SELECT 0, v FROM t".repeat(3)}`;
 
 describe.each([
   ["to MySQL", () => [mariadb, mysql] as const],

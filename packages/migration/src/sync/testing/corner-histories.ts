@@ -255,9 +255,6 @@ export const betweenFamilies: Record<string, History> = {
   },
 };
 
-/** 25,600 rows. Row 22,000 is in no first sample, and without a key the table is only counted. */
+/** 25,600 rows. Row 22,000 is in no first sample, and without a key the table is at first only counted. */
 export const largeTable = (columns: string) => `CREATE TABLE t (${columns});
   INSERT t (id, v) WITH RECURSIVE n (i) AS (SELECT 0 UNION SELECT i + 1 FROM n WHERE i < 159) SELECT a.i * 160 + b.i, 0 FROM n a, n b`;
-
-/** 204,800 rows without a key: too many to compare in one statement. */
-export const hugeTable = `${largeTable("id INT, v INT")}${"; INSERT t SELECT 0, v FROM t".repeat(3)}`;
