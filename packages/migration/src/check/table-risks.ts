@@ -14,6 +14,7 @@ import {
   unpaddedCharRisks,
   virtualIndexRisks,
 } from "./core/missed-cascades.ts";
+import { constantDefaultRisks } from "./core/session-risks.ts";
 import { cascadeRisks, checkedKeyRisks, jsonRisks, partitionRisks, valueRisks } from "./core/value-risks.ts";
 import { unknownZoneRisks } from "./unknown-zones.ts";
 
@@ -66,6 +67,7 @@ export async function definitionRisks(
     ...valueRisks(own, there, target.isTiDB, flavor !== target.flavor),
     ...(hasMysql ? partitionRisks(own, there) : []),
     ...(flavor === "mariadb" && target.flavor === "mariadb" ? regexRisks(own, there) : []),
+    ...(flavor === "mariadb" ? constantDefaultRisks(own, there) : []),
     ...(await unknownZoneRisks(target, there ?? own, signal)),
   ];
 }

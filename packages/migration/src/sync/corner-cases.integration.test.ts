@@ -586,3 +586,30 @@ test("MySQL exchanges the names of two indexes", () =>
     copied: "CREATE TABLE t (m INT, n INT, UNIQUE a (m), KEY b (n))",
     logged: "ALTER TABLE t RENAME INDEX a TO b, RENAME INDEX b TO a; ALTER TABLE t DROP INDEX b; INSERT t VALUES (1, 1), (1, 2)",
   }));
+
+test("from MySQL: CREATE TABLE IF NOT EXISTS of a view, whose name another database then drops", async () => {
+  const config = await prepare(mysql, other, {
+    copied: `${twoRows}; CREATE VIEW v AS SELECT * FROM t`,
+    logged: "CREATE TABLE IF NOT EXISTS v (id INT PRIMARY KEY); DROP TABLE IF EXISTS elsewhere.v",
+  });
+  await catchUp(config);
+  expect(await other.sql("SHOW TABLES FROM d")).toEqual([{ Tables_in_d: "t" }]);
+});
+
+test("MariaDB's constant defaults are reported if they depend on the session that made the table", async () => {
+  const doubtful = {
+    a: "TIMESTAMP NOT NULL DEFAULT CAST('2037-12-31' AS DATETIME)",
+    b: "BIGINT DEFAULT UNIX_TIMESTAMP('2020-01-01')",
+    c: "VARCHAR(9) DEFAULT HEX('é')",
+    e: "VARCHAR(9) DEFAULT CONCAT(_latin1 x'e9', 'x')",
+    f: "DOUBLE DEFAULT (1 / 3)",
+    g: "VARCHAR(9) DEFAULT MONTHNAME('2020-01-01')",
+  };
+  const harmless = `h BIGINT DEFAULT UNIX_TIMESTAMP(), i TIMESTAMP NULL DEFAULT (NOW() + INTERVAL 1 DAY), j TIMESTAMP NULL DEFAULT '2020-01-01',
+    k DATETIME DEFAULT CAST('2037-12-31' AS DATETIME), l VARCHAR(9) DEFAULT CONCAT('é', 'a/b'), m TEXT DEFAULT 'é', n INT DEFAULT (1 + 2),
+    o BIGINT DEFAULT UNIX_TIMESTAMP(k), p TIMESTAMP NULL DEFAULT UTC_TIMESTAMP(), q JSON DEFAULT JSON_ARRAY()`;
+  const columns = [...Object.entries(doubtful).map((each) => each.join(" ")), harmless].join();
+  const [warning, ...more] = await doubtsOf(await prepare(mariadb, other, { copied: `CREATE TABLE t (${columns})`, logged: "DO 0" }));
+  expect([warning?.code, more]).toEqual([26135, []]);
+  expect(warning?.detail.match(/(?<=default of )\w+/g)).toEqual(Object.keys(doubtful));
+});

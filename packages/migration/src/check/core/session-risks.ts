@@ -1,8 +1,8 @@
-/** Indexes and checks whose expressions depend on the session. */
+/** Indexes, checks and defaults whose expressions depend on the session. */
 import type { CodedError } from "@skein/base";
-import { type ColumnDefinition, quoteTable, type TableDefinition } from "@skein/mysql";
+import { type ColumnDefinition, findColumn, quoteTable, type TableDefinition } from "@skein/mysql";
 import { dmErrors } from "../../errors.ts";
-import { computed, dateLiteral, dependsOnZone, mentions, settingsOf } from "./dependencies.ts";
+import { computed, dateLiteral, dependsOnCharset, dependsOnZone, isExpression, mentions, quotedText, settingsOf } from "./dependencies.ts";
 
 /** An index on an expression stores what the writing session computes, so a reader with other settings misses rows. */
 export function sessionRisks(source: TableDefinition, { columns, indexes, checks }: TableDefinition): CodedError[] {
@@ -27,4 +27,25 @@ export function sessionRisks(source: TableDefinition, { columns, indexes, checks
 function readsLocalTime(expression: string, columns: readonly ColumnDefinition[]): boolean {
   const isLocal = ({ name, type }: ColumnDefinition) => /^(?:date|time|datetime)$/.test(type.name) && mentions(expression, name);
   return dateLiteral.test(expression) || /\w\(/.test(expression) || columns.some(isLocal);
+}
+
+const changesByItself = /\b(?:current_\w+|now|cur(?:date|time)|sysdate|utc_\w+|rand|uuid\w*|sys_guid|nextval)\(|\bunix_timestamp\(\)/i;
+/** MariaDB prints a byte of a literal in another charset as `xE9`, without a backslash. */
+const hasEscapedByte = (sql: string) => (sql.match(quotedText) ?? []).some((text) => /^'.*x[89A-F][\dA-F]/s.test(text));
+
+/** For a MariaDB source, which computes a constant default once, in the session that makes the table, and prints only the expression. */
+export function constantDefaultRisks({ schema, name, columns }: TableDefinition, existing: TableDefinition | null): CodedError[] {
+  const parts = columns.flatMap(({ name: column, type, defaultSql }) => {
+    if (!isExpression(defaultSql) || findColumn(existing?.columns ?? columns, column) === undefined) return [];
+    if (changesByItself.test(defaultSql.replaceAll(quotedText, "''")) || columns.some((other) => mentions(defaultSql, other.name)))
+      return [];
+    const value = computed(defaultSql, type);
+    const settings = [
+      ...(dependsOnZone(value, []) ? ["the time zone"] : []),
+      ...(dependsOnCharset(value) || hasEscapedByte(defaultSql) ? ["the charset"] : []),
+      ...settingsOf(value, []),
+    ];
+    return settings.length === 0 ? [] : `the default of ${column} depends on ${settings.join(" and ")} of the session that made the table`;
+  });
+  return parts.length === 0 ? [] : [dmErrors.writesMayDiffer([quoteTable(schema, name), parts.join("; ")])];
 }
