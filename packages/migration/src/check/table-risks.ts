@@ -67,7 +67,7 @@ export async function definitionRisks(
     ...valueRisks(own, there, target.isTiDB, flavor !== target.flavor),
     ...(hasMysql ? partitionRisks(own, there) : []),
     ...(flavor === "mariadb" && target.flavor === "mariadb" ? regexRisks(own, there) : []),
-    ...(flavor === "mariadb" ? constantDefaultRisks(own, there) : []),
+    ...(flavor === "mariadb" || target.flavor === "mariadb" ? constantDefaultRisks(own, there) : []),
     ...(await unknownZoneRisks(target, there ?? own, signal)),
   ];
 }

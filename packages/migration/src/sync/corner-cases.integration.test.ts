@@ -613,3 +613,12 @@ test("MariaDB's constant defaults are reported if they depend on the session tha
   expect([warning?.code, more]).toEqual([26135, []]);
   expect(warning?.detail.match(/(?<=default of )\w+/g)).toEqual(Object.keys(doubtful));
 });
+
+test("so are MySQL's, which it computes for each row, if the target is MariaDB", async () => {
+  const copied = `CREATE TABLE t (a BIGINT DEFAULT (UNIX_TIMESTAMP('2020-01-01')), b TEXT DEFAULT ('é'), c BIGINT DEFAULT (UNIX_TIMESTAMP()),
+    e VARCHAR(9) DEFAULT (CONCAT('é', 'x')), f INT DEFAULT (1 + 2)) CHARSET utf8mb4 COLLATE utf8mb4_bin`;
+  const warnings = await doubtsOf(await prepare(mysql, other, { copied, logged: "DO 0" }));
+  expect(warnings.flatMap(({ detail }) => detail.match(/(?<=default of )\w+(?= depends on .* of the session that made)/g) ?? [])).toEqual([
+    "a",
+  ]);
+});

@@ -33,7 +33,7 @@ const changesByItself = /\b(?:current_\w+|now|cur(?:date|time)|sysdate|utc_\w+|r
 /** MariaDB prints a byte of a literal in another charset as `xE9`, without a backslash. */
 const hasEscapedByte = (sql: string) => (sql.match(quotedText) ?? []).some((text) => /^'.*x[89A-F][\dA-F]/s.test(text));
 
-/** For a MariaDB source, which computes a constant default once, in the session that makes the table, and prints only the expression. */
+/** MariaDB computes a constant default once, in the session that makes the table, and prints only the expression. */
 export function constantDefaultRisks({ schema, name, columns }: TableDefinition, existing: TableDefinition | null): CodedError[] {
   const parts = columns.flatMap(({ name: column, type, defaultSql }) => {
     if (!isExpression(defaultSql) || findColumn(existing?.columns ?? columns, column) === undefined) return [];
