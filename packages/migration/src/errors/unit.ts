@@ -430,6 +430,13 @@ export const unitErrors = {
     "Please drop or rename the view in the target, or route the table to another name. Then start or resume the task.",
     { scope: "downstream" },
   ),
+  binlogGap: syncUnit(
+    36208,
+    (before: string, after: string) =>
+      `the source lists no binlog file between ${before} and ${after}, so any changes in the missing files are not replicated`,
+    "Please run `validation repair --all-rows`. If the status is not synced, start the task from scratch.",
+    { level: "high", scope: "upstream" },
+  ),
   valueChanged: syncUnit(
     36104,
     (column: string, value: string) => `column ${column} of the target would change the value ${value}`,

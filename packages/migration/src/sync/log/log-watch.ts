@@ -32,7 +32,7 @@ import { isWithoutBinlog } from "../../target/target-errors.ts";
 import { readServerDefaults, type ServerDefaults } from "../ddl/server-defaults.ts";
 import type { RowWarnings } from "../guards/row-warnings.ts";
 import type { SourceLink } from "../source-link.ts";
-import { isLaterFile } from "./core/binlog-names.ts";
+import { gapIn, isLaterFile } from "./core/binlog-names.ts";
 import type { LogOrder } from "./core/log-order.ts";
 import { type FileFate, NodeWatch } from "./node-watch.ts";
 import { fileOfLossyCrash } from "./source-crash.ts";
@@ -99,6 +99,7 @@ export class LogWatch {
       const crashed = hasItsFiles ? await fileOfLossyCrash(world, log, known, this.#options.isMigrated, signal) : null;
       if (crashed !== null) this.#options.warnings.raise("crashed", () => dmErrors.sourceCrashed([crashed]));
     } else if (known !== null) await this.#warnOfFailover(known, log, watermarks, signal);
+    if (known === null || known.owner === log.owner) this.#warnOfGap(log);
     this.#note(now);
   }
 
@@ -151,6 +152,13 @@ export class LogWatch {
         world.log.debug("the source's binlog is checked later", { error });
       }
     }
+  }
+
+  #warnOfGap({ files }: SourceLog): void {
+    const { applied, warnings } = this.#options;
+    const names = files.map(({ file }) => file);
+    const gap = gapIn(names, applied().file);
+    if (gap !== null) warnings.raise("gap", () => dmErrors.binlogGap(gap));
   }
 
   /** A source may become a replica at any time, and its binlog then just falls silent. */

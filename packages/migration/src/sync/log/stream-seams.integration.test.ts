@@ -1,5 +1,5 @@
 /** Sources whose GTIDs stop telling where a task stands. */
-import { mkdir, mkdtempDisposable, rmdir } from "node:fs/promises";
+import { mkdir, mkdtempDisposable, readFile, rmdir, writeFile } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { type DatabaseServer, startMariadb, startMysql } from "@skein/servers";
 import { afterAll, beforeAll, expect, test } from "vitest";
@@ -14,9 +14,9 @@ beforeAll(async () => {
 afterAll(() => target[Symbol.asyncDispose]());
 
 /** Returns a task that has replicated the statements, and is paused. */
-async function pausedAfter(source: DatabaseServer, sql: string) {
+async function pausedAfter(source: DatabaseServer, sql: string, enableGtid = true) {
   await target.sql("DROP DATABASE IF EXISTS d; DROP DATABASE IF EXISTS dm_meta; DROP DATABASE IF EXISTS skein_mark");
-  const config = testSubtask(source, target, { enableGtid: true });
+  const config = testSubtask(source, target, { enableGtid });
   await catchUp(config);
   await source.sql("CREATE DATABASE d CHARSET latin1; CREATE TABLE d.t (id INT PRIMARY KEY); INSERT d.t VALUES (1)");
   const running = start(config);
@@ -113,4 +113,20 @@ test("a MariaDB that turns its binlog off after a failed rotation leaves a warni
   await rmdir(obstacle);
   await source.restart();
   expect(await doubtsOf(config)).toContainEqual(expect.objectContaining({ code: 36199 }));
+});
+
+test.each([
+  ["MariaDB", startMariadb, false],
+  ["MariaDB with GTIDs", startMariadb, true],
+  ["MySQL", startMysql, false],
+])("a file that is taken out of the index of %s is reported", async (_, startSource, gtid) => {
+  await using source = await startSource(world, { gtid });
+  const config = await pausedAfter(source, "DO 0", gtid);
+  await source.sql("FLUSH LOGS; INSERT d.t VALUES (2); FLUSH LOGS; INSERT d.t VALUES (3)");
+  const index = `${(await source.sql("SELECT @@log_bin_index AS path"))[0]?.["path"]}`;
+  await source.stop();
+  const files = (await readFile(index, "utf8")).trim().split("\n");
+  await writeFile(index, `${files.toSpliced(-2, 1).join("\n")}\n`);
+  await source.restart();
+  expect(await doubtsOf(config)).toContainEqual(expect.objectContaining({ code: 36208 }));
 });
