@@ -55,6 +55,21 @@ test("a table LIKE one that is not migrated has the source's columns, although t
   expect(await other.sql("SELECT CONCAT(u) u FROM d.n")).toEqual([{ u: "4000000000" }]);
 });
 
+test("a table LIKE one that only the source has gets its defaults and checks, whatever the session", async () => {
+  const config = await prepare(mariadb, other, {
+    copied: String.raw`CREATE TABLE a (id INT PRIMARY KEY, at TIMESTAMP NULL DEFAULT '2020-01-01 12:00', b VARBINARY(4) DEFAULT x'ff00',
+      s VARCHAR(9) DEFAULT 'é\\x', CONSTRAINT c CHECK (s <> 'a\\b'))`,
+    logged:
+      "SET time_zone = '+09:00', sql_mode = 'NO_BACKSLASH_ESCAPES'; CREATE TABLE n LIKE a; SET time_zone = DEFAULT, sql_mode = DEFAULT",
+  });
+  await other.sql("DROP TABLE d.a");
+  const blockAllowList = { ...config.blockAllowList, ignoreTables: [{ schema: "d", table: "a" }] };
+  const warnings = await doubtsOf({ ...config, blockAllowList, timezone: "+05:00" });
+  const probe = "INSERT d.n (id) VALUES (1); SELECT UNIX_TIMESTAMP(at), HEX(b), HEX(s) FROM d.n; SHOW CREATE TABLE d.n";
+  for (const sql of probe.split("; ")) expect(await other.sql(sql)).toEqual(await mariadb.sql(sql));
+  expect(warnings).toEqual([]);
+});
+
 test("if the source has changed that pattern again, the table's rows are in doubt", async () => {
   const config = await prepare(mariadb, other, {
     copied: "CREATE TABLE a (id INT PRIMARY KEY, u INT)",

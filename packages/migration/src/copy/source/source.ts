@@ -28,11 +28,14 @@ import { withoutNextNumber } from "../core/counter-text.ts";
 import type { TableKind } from "../core/row-rules.ts";
 import { preparedToCommit, whenCommitted } from "./prepared-transactions.ts";
 
+/** The zone of what is read, also of the TIMESTAMP defaults in a definition. */
+export const readingZone = "+00:00";
+
 /** Values as they are stored: UTC, no padding of CHAR, whole answers. */
 const sourceSession: Readonly<Record<string, string>> = {
   // A stored key is also the bound of a chunk.
   sql_mode: "ALLOW_INVALID_DATES",
-  time_zone: "+00:00",
+  time_zone: readingZone,
   net_write_timeout: "3600",
 };
 

@@ -21,6 +21,7 @@ import { RowDoubts } from "../rows/row-doubts.ts";
 import { sourceSeconds } from "../source-link.ts";
 import { Statements } from "../statements.ts";
 import { PendingAlters } from "../tables/pending-alters.ts";
+import { readPattern } from "../tables/read-pattern.ts";
 import { Tables } from "../tables/tables.ts";
 import { TargetDefinitions } from "../tables/target-definitions.ts";
 import type { Run } from "./open-run.ts";
@@ -76,6 +77,7 @@ async function openTables(unit: UnitParts, run: Run, { eventFilter, expressionFi
     targets,
     order,
     tracker: run.tracker,
+    readPattern: (place, asked) => readPattern(world, config.from, place, asked),
     sourceFlavor: flavor,
     filter,
     router,

@@ -82,6 +82,7 @@ export interface TableState {
 export interface TablesOptions extends PastStructuresOptions {
   readonly order: LogOrder;
   readonly tracker: SchemaTracker;
+  readonly readPattern: (place: PlaceName, signal: AbortSignal) => Promise<TableDefinition | null>;
   readonly filter: TableFilter;
   readonly eventFilter: EventFilter;
   readonly expressionFilter: ExpressionFilter;
@@ -226,9 +227,9 @@ export class Tables {
    * date. Null if the source has changed it since.
    */
   async borrow(schema: string, table: string, signal: AbortSignal): Promise<Disposable | null> {
-    const { tracker, pending } = this.#options;
+    const { tracker, pending, readPattern } = this.#options;
     if (this.isWanted(schema, table)) return null;
-    const present = await this.#past.present(schema, table, signal);
+    const present = await readPattern({ schema, name: table }, signal);
     const changed = (await pending.list(signal)).flatMap((statement) =>
       statement.kind === "dropDatabase" ? [{ schema: statement.name, name: table }] : statementTables(statement),
     );

@@ -49,6 +49,7 @@ export function memoryTables(
     target,
     targets,
     source: unused,
+    readPattern: unused,
     pending: { list: unused },
     sourceFlavor: "mariadb",
     filter: createTableFilter(emptyTableFilter, names),

@@ -26,7 +26,7 @@ import { answer } from "./schema-answers.ts";
 import type { SchemaHistory } from "./schema-history.ts";
 
 const unused = (): never => {
-  throw new Error("this model has no large or prepared transactions, and no online tools");
+  throw new Error("this model has no large or prepared transactions, no filters and no online tools");
 };
 
 /** Returns at the binlog's end. The source is there from the start, so its present structures would mislead. */
@@ -62,6 +62,7 @@ export async function replicate(world: World, config: SubtaskConfig, history: Sc
     tracker: createSchemaTracker({ flavor: server.flavor, version: server.sourceVersion }),
     pending: new PendingAlters({ ...server, history: { since }, position }),
     foldName: (name: string) => name,
+    readPattern: unused,
     online: null,
     shards: null,
   };

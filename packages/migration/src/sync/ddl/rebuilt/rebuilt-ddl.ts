@@ -24,6 +24,7 @@ import {
   withRenameApart,
 } from "@skein/mysql";
 import { collationRisks, newCollations } from "../../../check/core/collation-risks.ts";
+import { readingZone } from "../../../copy/source/source.ts";
 import { dmErrors } from "../../../errors.ts";
 import { isSystemSchema } from "../../../filter/core/table-filter.ts";
 import { retiredBy } from "../../../shard/core/change.ts";
@@ -322,8 +323,9 @@ export class RebuiltDdl {
     const changes = this.#track(whole ?? (await this.#withEngine(statement, place, event, signal)), event);
     const options = { ...this.#options, dialect: this.#dialect };
     const adapted = await adaptRebuilt(options, routed, before, tables.constraintsCopiedAfter(place.schema, event.end), signal);
+    const session = lacksPattern ? { ...event, timeZone: readingZone } : event;
     const run = async (step: DdlStatement) =>
-      await executeRebuilt(options, step, await printRebuilt(options, statement, step, event, isSpelledOut, signal), event, signal);
+      await executeRebuilt(options, step, await printRebuilt(options, statement, step, event, isSpelledOut, signal), session, signal);
     const suspended = await suspendChecks(options, adapted, signal);
     const skipped = await run(suspended?.alter ?? adapted);
     if (suspended !== null) await run(await suspended.enforcing());
