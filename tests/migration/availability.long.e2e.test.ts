@@ -5,7 +5,7 @@ import { compareSchemas } from "@skein/cli";
 import { openSql, startMariadb } from "@skein/servers";
 import { expect, onTestFinished, test } from "vitest";
 import { createNetwork, type PlaygroundNetwork, whyNoNamespaces } from "../../packages/cli/src/playground/network.ts";
-import { createProcessCluster, type Process } from "../../packages/migration/src/testing/processes.ts";
+import { createProcessCluster, type Process, startProcess } from "../../packages/migration/src/testing/processes.ts";
 import type { QueryStatusListMessage } from "../../packages/migration/src/wire/messages.ts";
 import { recordCommits, secondWriters } from "./one-writer.ts";
 
@@ -31,7 +31,7 @@ async function startMastersOn(network: PlaygroundNetwork): Promise<Process[]> {
       const flags = ["-name", name, "-master-addr", address, "-peer-urls", `http://${host.address}:8291`, "-initial-cluster", peers];
       const { command, args } = await host.command(join(import.meta.dirname, "../../bin/dm-master"), flags);
       const spawn = () => world.processes.spawn(command, args, { cwd: folder, outputFile: logFile });
-      const master: Process = { name, address, logFile, child: spawn(), restart: () => void (master.child = spawn()) };
+      const master = startProcess({ name, address, logFile }, spawn);
       onTestFinished(() => master.child.kill("SIGKILL"));
       return master;
     }),

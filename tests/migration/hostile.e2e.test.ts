@@ -9,7 +9,8 @@ import { compareTable } from "@skein/cli";
 import { type DatabaseServer, memoryOf, openSql, startMariadb } from "@skein/servers";
 import { isLong } from "@skein/sim";
 import { afterAll, beforeAll, describe, expect, test } from "vitest";
-import { MigrationCluster, type Process } from "../support/cluster.ts";
+import type { Process } from "../../packages/migration/src/testing/processes.ts";
+import { MigrationCluster } from "../support/cluster.ts";
 import { connectRaw, preface, sayRaw } from "../support/raw-bytes.ts";
 import { untilApplied } from "./migrate.ts";
 

@@ -41,7 +41,7 @@ test.for(["master", "worker"] as const)(
       master: ["-master-addr", `127.0.0.1:${ports.master}`, "-data-dir", join(folder, "master")],
       worker: ["-worker-addr", `127.0.0.1:${ports.worker}`, "-join", `127.0.0.1:${ports.master}`],
     };
-    const start = (role: typeof first, bin?: string) => cluster.start(`dm-${role}`, role, ports[role], flags[role], folder, bin);
+    const start = (role: typeof first, bin?: string) => cluster.start(`dm-${role}`, role, ports[role], flags[role], bin);
     const running: Record<typeof first, Process> = { master: await start("master", oldBin), worker: await start("worker", oldBin) };
     const ask = (method: string, request: object) =>
       cluster.until(method, async () => (await cluster.ask(running.master, method, { ...request }))["result"] === true, patienceMs);
@@ -65,8 +65,7 @@ test.for(["master", "worker"] as const)(
     });
     await replicates();
     for (const role of [first, first === "master" ? "worker" : "master"] as const) {
-      running[role].child.kill("SIGTERM");
-      await running[role].child.exited;
+      await running[role].kill("SIGTERM");
       await from.query("INSERT bag VALUES (2)");
       running[role] = await start(role);
       await replicates();

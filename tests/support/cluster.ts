@@ -1,12 +1,12 @@
 /** A migration cluster of real processes on loopback: dm-masters, dm-workers and dmctl, as an operator starts them. */
 
-import { mkdtemp, readFile, rm, writeFile } from "node:fs/promises";
-import { tmpdir } from "node:os";
+import { writeFile } from "node:fs/promises";
 import { join, resolve } from "node:path";
 import { PassThrough, Readable } from "node:stream";
 import { json as readJson } from "node:stream/consumers";
-import { type Child, freePort, nodeWorld, terminalOf, type World } from "@skein/base";
+import { freePort, nodeWorld, terminalOf, type World } from "@skein/base";
 import { runDmctl } from "../../packages/migration/src/control/dmctl.ts";
+import { createProcessCluster, type Process, type ProcessCluster } from "../../packages/migration/src/testing/processes.ts";
 import type { QueryStatusMessage } from "../../packages/migration/src/wire/messages.ts";
 
 export interface Endpoint {
@@ -18,84 +18,53 @@ export interface Endpoint {
 
 const root = resolve(import.meta.dirname, "../..");
 
-export interface Process {
-  readonly name: string;
-  readonly address: string;
-  readonly logFile: string;
-  kill(signal: Parameters<Child["kill"]>[0]): Promise<void>;
-  /** Starts it again on the same folder and port. */
-  restart(): void;
-  readonly child: Child;
-}
-
 export class MigrationCluster implements AsyncDisposable {
-  readonly world: World = nodeWorld();
+  readonly world: World;
   readonly folder: string;
   readonly masters: Process[] = [];
   readonly workers: Process[] = [];
+  readonly #processes: ProcessCluster;
 
-  private constructor(folder: string) {
+  private constructor(world: World, processes: ProcessCluster, folder: string) {
+    this.world = world;
+    this.#processes = processes;
     this.folder = folder;
   }
 
   static async start(options: { readonly workers: number; readonly workerFlags?: readonly string[] }): Promise<MigrationCluster> {
-    const cluster = new MigrationCluster(await mkdtemp(join(tmpdir(), "skein-cluster-")));
-    const [name, address] = ["master-1", `127.0.0.1:${await freePort(cluster.world)}`];
-    const flags = ["--name", name, "--master-addr", address, "--data-dir", join(cluster.folder, name), "--openapi"];
-    cluster.masters.push(cluster.#start("dm-master", name, address, flags));
+    const world = nodeWorld();
+    const processes = createProcessCluster(world);
+    const cluster = new MigrationCluster(world, processes, await processes.makeFolder());
+    const [name, port] = ["master-1", await freePort(world)];
+    const flags = ["--master-addr", `127.0.0.1:${port}`, "--data-dir", join(cluster.folder, name), "--openapi"];
+    cluster.masters.push(await processes.start("dm-master", name, port, flags));
     for (let i = 0; i < options.workers; i++) await cluster.addWorker(`worker-${i + 1}`, options.workerFlags);
     return cluster;
   }
 
   async addWorker(name: string, flags: readonly string[] = []): Promise<Process> {
     const port = await freePort(this.world);
-    const join_ = this.masters.map(({ address }) => address).join(",");
-    const worker = this.#start("dm-worker", name, `127.0.0.1:${port}`, [
-      "--name",
-      name,
-      "--worker-addr",
-      `127.0.0.1:${port}`,
-      "--join",
-      join_,
-      ...flags,
-    ]);
+    const joining = ["--worker-addr", `127.0.0.1:${port}`, "--join", this.#masterAddresses];
+    const worker = await this.#processes.start("dm-worker", name, port, [...joining, ...flags]);
     this.workers.push(worker);
     return worker;
   }
 
-  #start(program: string, name: string, address: string, flags: readonly string[]): Process {
-    const logFile = join(this.folder, `${name}.log`);
-    const spawn = () =>
-      this.world.processes.spawn(join(root, "bin", program), [...flags, "--log-file", logFile], {
-        cwd: this.folder,
-        outputFile: join(this.folder, `${name}.out`),
-      });
-    let child = spawn();
-    return {
-      name,
-      address,
-      logFile,
-      get child() {
-        return child;
-      },
-      kill: async (signal) => {
-        child.kill(signal);
-        if (signal !== "SIGSTOP" && signal !== "SIGCONT") await child.exited;
-      },
-      restart: () => {
-        child = spawn();
-      },
-    };
+  get #masterAddresses(): string {
+    return this.masters.map(({ address }) => address).join(",");
   }
 
   /** Runs dmctl; gives its standard output parsed when it is JSON. */
   async dmctl(
     ...args: readonly string[]
   ): Promise<{ readonly code: number | null; readonly stdout: string; readonly stderr: string; readonly json: DmctlAnswer }> {
-    const masters = this.masters.map(({ address }) => address).join(",");
-    const { code, stdout, stderr } = await this.world.processes.run(join(root, "bin", "dmctl"), ["--master-addr", masters, ...args], {
-      cwd: this.folder,
-    });
+    const { code, stdout, stderr } = await this.world.processes.run(
+      join(root, "bin", "dmctl"),
+      ["--master-addr", this.#masterAddresses, ...args],
+      {
+        cwd: this.folder,
+      },
+    );
     let json: DmctlAnswer = {};
     try {
       json = JSON.parse(stdout) as DmctlAnswer;
@@ -109,27 +78,18 @@ export class MigrationCluster implements AsyncDisposable {
   async #poll(...args: readonly string[]): Promise<DmctlAnswer> {
     const output = new PassThrough();
     const io = terminalOf({ stdin: Readable.from([]), stdout: output, stderr: new PassThrough(), env: {} });
-    const argv = ["--master-addr", this.masters.map(({ address }) => address).join(","), ...args];
+    const argv = ["--master-addr", this.#masterAddresses, ...args];
     await runDmctl(this.world, { argv, io, versionText: "", signal: new AbortController().signal });
     return (await readJson(output.end()).catch(() => ({}))) as DmctlAnswer;
   }
 
-  /** Polls until `met` gives a value; on time-out the error shows what was seen last and the ends of the logs. */
+  /** Polls until `met` gives a value. A timeout reports the status too. */
   async eventually<T>(what: string, met: () => Promise<T | undefined | false>, timeoutMs = 60_000): Promise<T> {
-    const endMs = this.world.clock.monotonicMs() + timeoutMs;
-    let last: unknown;
-    for (;;) {
-      try {
-        const value = await met();
-        if (value !== undefined && value !== false) return value;
-      } catch (error) {
-        last = error;
-      }
-      if (this.world.clock.monotonicMs() > endMs) {
-        const status = await this.dmctl("query-status", "--more").catch(() => undefined);
-        throw new Error(`${what}: not within ${timeoutMs} ms; last: ${String(last)}\n${status?.stdout ?? ""}\n${await this.logs()}`);
-      }
-      await this.world.clock.sleep(150); // dmctl is the interface under test, and it can only be polled
+    try {
+      return await this.#processes.until(what, met, timeoutMs, 150);
+    } catch (error) {
+      const status = await this.dmctl("query-status", "--more").catch(() => undefined);
+      throw new Error(`${(error as Error).message}\n${status?.stdout ?? ""}`, { cause: error });
     }
   }
 
@@ -172,23 +132,12 @@ export class MigrationCluster implements AsyncDisposable {
     return path;
   }
 
-  async logs(lines = 25): Promise<string> {
-    const parts: string[] = [];
-    for (const { name, logFile } of [...this.masters, ...this.workers])
-      for (const file of [logFile, join(this.folder, `${name}.out`)]) {
-        const text = await readFile(file, "utf8").catch(() => "");
-        if (text !== "") parts.push(`── ${file}\n${text.trimEnd().split("\n").slice(-lines).join("\n")}`);
-      }
-    return parts.join("\n");
+  logs(lineCount?: number): Promise<string> {
+    return this.#processes.logs(lineCount);
   }
 
-  async [Symbol.asyncDispose](): Promise<void> {
-    for (const process of [...this.workers, ...this.masters]) {
-      process.child.kill("SIGCONT");
-      process.child.kill("SIGKILL");
-      await process.child.exited;
-    }
-    await rm(this.folder, { recursive: true, force: true });
+  [Symbol.asyncDispose](): Promise<void> {
+    return this.#processes.end();
   }
 }
 

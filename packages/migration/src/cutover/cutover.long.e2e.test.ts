@@ -13,8 +13,7 @@ beforeAll(async () => {
 afterAll(() => migration[Symbol.asyncDispose]());
 
 async function crash(each: Process): Promise<void> {
-  each.child.kill("SIGKILL");
-  await each.child.exited;
+  await each.kill("SIGKILL");
   each.restart();
 }
 

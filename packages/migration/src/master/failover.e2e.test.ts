@@ -193,8 +193,7 @@ describe("a migration whose processes come and go", () => {
       const status = await subtask(master);
       return status?.unit === "Sync" && status;
     });
-    master.child.kill("SIGKILL");
-    await master.child.exited;
+    await master.kill("SIGKILL");
     await source.sql("INSERT INTO shop.ord (v) VALUES ('without a master')");
     await equal();
     // Automatic resume must work even when no master can supply the configuration.
@@ -250,8 +249,7 @@ describe("a migration whose processes come and go", () => {
     const leader = masters.find((each) => each.name === entry.leader.name) as Process;
     const other = masters.find((each) => each !== leader) as Process;
     const writing = writer();
-    leader.child.kill("SIGKILL");
-    await leader.child.exited;
+    await leader.kill("SIGKILL");
     // The first command that comes is not refused: it waits for the next leader.
     const [next] = (await ask(other, "ListMember", { leader: true }))["members"] as [{ leader: { name: string } }];
     expect(next.leader.name).not.toBe(leader.name);

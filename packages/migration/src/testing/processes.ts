@@ -13,7 +13,25 @@ export interface Process {
   readonly address: string;
   readonly logFile: string;
   child: Child;
+  /** Waits for its end, unless the signal only freezes or thaws it. */
+  kill(signal: Parameters<Child["kill"]>[0]): Promise<void>;
+  /** Starts it again on the same folder and port. */
   restart(): void;
+}
+
+export function startProcess(facts: Pick<Process, "name" | "address" | "logFile">, spawn: () => Child): Process {
+  const started: Process = {
+    ...facts,
+    child: spawn(),
+    kill: async (signal) => {
+      started.child.kill(signal);
+      if (signal !== "SIGSTOP" && signal !== "SIGCONT") await started.child.exited;
+    },
+    restart: () => {
+      started.child = spawn();
+    },
+  };
+  return started;
 }
 
 export type ProcessCluster = ReturnType<typeof createProcessCluster>;
@@ -34,21 +52,15 @@ export function createProcessCluster(world: World) {
     name: string,
     port: number,
     flags: readonly string[],
-    cwd = ".",
     bin = ownBin,
   ): Promise<Process> {
     const logFile = join(folder, `${name}.log`);
     const spawn = () =>
-      world.processes.spawn(join(bin, program), ["-name", name, "-log-file", logFile, ...flags], { cwd, outputFile: `${logFile}.out` });
-    const each: Process = {
-      name,
-      address: `127.0.0.1:${port}`,
-      logFile,
-      child: spawn(),
-      restart: () => {
-        each.child = spawn();
-      },
-    };
+      world.processes.spawn(join(bin, program), ["-name", name, "-log-file", logFile, ...flags], {
+        cwd: folder,
+        outputFile: `${logFile}.out`,
+      });
+    const each = startProcess({ name, address: `127.0.0.1:${port}`, logFile }, spawn);
     processes.push(each);
     return each;
   }
@@ -84,8 +96,17 @@ export function createProcessCluster(world: World) {
     return await client.call(masterWire, method, request, { deadlineMs: 40_000 });
   }
 
+  async function logs(lineCount = 25): Promise<string> {
+    const parts: string[] = [];
+    for (const file of processes.flatMap(({ logFile }) => [logFile, `${logFile}.out`])) {
+      const text = await readFile(file, "utf8").catch(() => "");
+      if (text !== "") parts.push(`── ${file}\n${text.trimEnd().split("\n").slice(-lineCount).join("\n")}`);
+    }
+    return parts.join("\n");
+  }
+
   /** Polls until the condition holds. A timeout reports the last error and the logs. */
-  async function until<T>(what: string, look: () => Promise<T | null | false | undefined>, limitMs = 30_000): Promise<T> {
+  async function until<T>(what: string, look: () => Promise<T | null | false | undefined>, limitMs = 30_000, everyMs = 50): Promise<T> {
     const end = world.clock.monotonicMs() + limitMs;
     let last: unknown = "nothing";
     for (;;) {
@@ -95,15 +116,8 @@ export function createProcessCluster(world: World) {
       } catch (error) {
         last = error;
       }
-      if (world.clock.monotonicMs() > end) {
-        const logs = await Promise.all(
-          processes.map(
-            async (each) => `── ${each.name}\n${(await readFile(each.logFile, "utf8").catch(() => "")).split("\n").slice(-25).join("\n")}`,
-          ),
-        );
-        throw new Error(`${what}: not within ${limitMs} ms; last: ${String(last)}\n${logs.join("\n")}`);
-      }
-      await world.clock.sleep(50); // there is no event to wait for
+      if (world.clock.monotonicMs() > end) throw new Error(`${what}: not within ${limitMs} ms; last: ${String(last)}\n${await logs()}`);
+      await world.clock.sleep(everyMs); // there is no event to wait for
     }
   }
 
@@ -138,6 +152,7 @@ export function createProcessCluster(world: World) {
     startMasters,
     startWorkers,
     ask,
+    logs,
     until,
     freeWorkers,
     end,

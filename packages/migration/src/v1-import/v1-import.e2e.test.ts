@@ -118,9 +118,9 @@ test.each([false, true])(
     await writeFile(join(sources, isOn ? "old.yaml" : `127.0.0.1:${workerPort}.yml`), JSON.stringify(source));
 
     const flags = [`--master-addr=127.0.0.1:${port}`, `--v1-sources-path=${sources}`, ...(isOn ? [`--secret-key-path=${key}`] : [])];
-    const master = await cluster.start("dm-master", "m", port, flags, folder);
+    const master = await cluster.start("dm-master", "m", port, flags);
     await until("the missing worker is reported", async () => (await status(master)).msg.includes("waiting for"));
-    await cluster.start("dm-worker", "w", workerPort, [`--worker-addr=127.0.0.1:${workerPort}`, `--join=${master.address}`], folder);
+    await cluster.start("dm-worker", "w", workerPort, [`--worker-addr=127.0.0.1:${workerPort}`, `--join=${master.address}`]);
     await until("both tasks are there", async () => (await status(master)).tasks.join() === "live Running,resting Paused");
     await expectRows(3);
     expect((await status(master)).msg).toMatch(
@@ -131,8 +131,7 @@ test.each([false, true])(
     const completions = async () => (await readFile(master.logFile, "utf8")).split("DM 1.0 is complete").length - 1;
     await until("the import is complete", async () => (await completions()) === 1);
     expect(await ask(master, "OperateTask", { op: "Delete", name: "resting" })).toMatchObject({ result: true });
-    master.child.kill("SIGKILL");
-    await master.child.exited;
+    await master.kill("SIGKILL");
     master.restart();
     await until("the master is back", async () => (await completions()) === 2 && (await status(master)).tasks.join() === "live Running");
     await run("DELETE FROM shop.keyed", "INSERT INTO shop.keyed VALUES (4)", "INSERT INTO shop.keyless VALUES (4)");
