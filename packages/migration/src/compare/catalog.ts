@@ -1,12 +1,12 @@
 /** Pairs the sources' current tables with the target's, and plans each comparison. */
-import { ignoresForeignKeys, parseCreateTable, quoteTable } from "@skein/mysql";
+import { ddlErrors, ignoresForeignKeys, parseCreateTable, quoteTable } from "@skein/mysql";
 import { tableKind } from "../copy/core/row-rules.ts";
 import { isSystemSchema } from "../filter/core/table-filter.ts";
 import { hasJsonTable } from "../sync/ddl/server-defaults.ts";
 import { bytesOf, textOf } from "../target/core/meta-tables.ts";
 import { shownTable, tableText } from "../target/core/shown-table.ts";
 import { pastDeadlocks } from "../target/past-deadlocks.ts";
-import { isStructureChange } from "../target/target-errors.ts";
+import { isDenied, isStructureChange, isUnreadableTable } from "../target/target-errors.ts";
 import { type ComparedTable, nameOf, planComparison, type TableFacts } from "./core/compared-table.ts";
 import type { Scope } from "./core/scope.ts";
 import type { Server, Servers } from "./servers.ts";
@@ -71,9 +71,19 @@ export async function listTables({ pool, index }: Server, signal: AbortSignal, {
     .toSorted((a, b) => (nameOf(a) < nameOf(b) ? -1 : 1));
 }
 
+/** A table that cannot be read must not keep the others from being compared. */
 async function pair(options: CatalogOptions, sources: readonly TablePlace[], target: TablePlace, signal: AbortSignal): Promise<Pairing> {
-  const { servers, scopes, keysOnly } = options;
   const unplanned = { id: nameOf(target), sources, target, table: null, reason: "", isSkipped: false, ancestors: [] };
+  try {
+    return await plan(options, unplanned, signal);
+  } catch (error) {
+    if (!(isUnreadableTable(error) || isDenied(error) || ddlErrors.parse.is(error) || ddlErrors.track.is(error))) throw error;
+    return { ...unplanned, reason: `it cannot be read: ${(error as Error).message}` };
+  }
+}
+
+async function plan({ servers, scopes, keysOnly }: CatalogOptions, unplanned: Pairing, signal: AbortSignal): Promise<Pairing> {
+  const { sources, target } = unplanned;
   const skipped = (reason: string) => ({ ...unplanned, reason, isSkipped: true });
   const there = await readTable(servers, target, signal);
   const facts: TableFacts[] = [];

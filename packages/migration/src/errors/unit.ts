@@ -437,6 +437,12 @@ export const unitErrors = {
     "Please run `validation repair --all-rows`. If the status is not synced, start the task from scratch.",
     { level: "high", scope: "upstream" },
   ),
+  notCompared: syncUnit(
+    36209,
+    (what: string) => `${what} are not being compared automatically, since a server keeps refusing`,
+    "Please remove the cause, such as the account's limit of connections. Until then, a difference that the binlog does not show goes unnoticed.",
+    { level: "medium" },
+  ),
   valueChanged: syncUnit(
     36104,
     (column: string, value: string) => `column ${column} of the target would change the value ${value}`,

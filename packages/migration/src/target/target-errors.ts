@@ -56,6 +56,12 @@ export function isStructureChange(error: unknown): boolean {
   return error instanceof MysqlServerError && [unknownSchema, unknownTable, unknownColumn, 1072, 1176, 1412].includes(error.errno);
 }
 
+const unreadable: ReadonlySet<number> = new Set([144, 145, 1016, 1017, 1030, 1033, 1034, 1035, 1168, 1194, 1195, 1286, 1812, 1877, 1932]);
+
+/** Files that are missing or damaged, an engine that is not there, a MERGE table that does not fit what it shows. */
+export const isUnreadableTable = (error: unknown): error is MysqlServerError =>
+  error instanceof MysqlServerError && unreadable.has(error.errno);
+
 export const isMissingColumn = (error: unknown): boolean => refusalIn(error)?.errno === unknownColumn;
 
 export const isDeadlock = (error: unknown): boolean => refusalIn(error)?.errno === deadlock;

@@ -23,7 +23,7 @@ import { endpointOf } from "../../endpoint.ts";
 import { dmErrors } from "../../errors.ts";
 import { bytesOf, textLiteral, textOf } from "../../target/core/meta-tables.ts";
 import { shownTable, tableText } from "../../target/core/shown-table.ts";
-import { isMissingTable, isWithoutBinlog } from "../../target/target-errors.ts";
+import { isMissingTable, isUnreadableTable, isWithoutBinlog } from "../../target/target-errors.ts";
 import { withoutNextNumber } from "../core/counter-text.ts";
 import type { TableKind } from "../core/row-rules.ts";
 import { preparedToCommit, whenCommitted } from "./prepared-transactions.ts";
@@ -239,7 +239,7 @@ export async function readDefinition(
     return { definition, text: withoutNextNumber(text), create };
   } catch (error) {
     if (isMissingTable(error)) return null;
-    if (error instanceof MysqlServerError && unreadable.has(error.errno)) {
+    if (isUnreadableTable(error)) {
       throw dmErrors.dumpRun(
         [`${schema}.${table} cannot be opened in the source: ${error.message}; repair or drop it, or exclude it with the block-allow-list`],
         error,
@@ -248,9 +248,6 @@ export async function readDefinition(
     throw error;
   }
 }
-
-/** Files that are missing or damaged, an engine that is not there, a MERGE table that does not fit what it shows. */
-const unreadable: ReadonlySet<number> = new Set([1016, 1017, 1030, 1033, 1034, 1035, 1168, 1194, 1195, 1286, 1932]);
 
 /** Since 9.6, MySQL runs cascades itself and logs their rows, unless configured to leave them to InnoDB. */
 export async function logsCascades(

@@ -40,6 +40,7 @@ import { keyOf } from "../rows/core/table-key.ts";
 import type { Tables } from "../tables/tables.ts";
 import { misreadColumns } from "./core/misread-columns.ts";
 import type { RowWarnings } from "./row-warnings.ts";
+import { StallAlarm } from "./stall-alarm.ts";
 import { warnOfUnloggedTables } from "./unlogged-tables.ts";
 import { watchTarget } from "./watch-target.ts";
 
@@ -193,6 +194,7 @@ export class DefinitionGuard {
 
   async #watchDefinitions(replication: Replication, signal: AbortSignal): Promise<never> {
     const { clock } = this.#world;
+    const alarm = new StallAlarm("definitions", this.#rowWarnings);
     let recheckedMs = clock.monotonicMs();
     let routineDueMs = recheckedMs + routineMs;
     for (;;) {
@@ -205,11 +207,13 @@ export class DefinitionGuard {
           await this.#round(replication, isDue, routine, signal);
         if (isRoutineDue) routineDueMs = clock.monotonicMs() + routineMs;
         if (isDue) recheckedMs = clock.monotonicMs();
+        alarm.passed();
       } catch (error) {
         signal.throwIfAborted();
         // Replication has its own connections and decides whether a server is lost. The tables stay marked.
         if (!isServerFault(error)) throw error;
         this.#log.warn("definitions are compared later", { error });
+        alarm.failed(error);
         await clock.sleep(retryMs, signal);
       }
       await clock.sleep(pollMs, signal);

@@ -34,6 +34,7 @@ import { untilCaughtUp } from "./caught-up.ts";
 import type { AlteredTable, ComparisonQueue } from "./core/altered-tables.ts";
 import { mayHaveOthersRows } from "./others-rows.ts";
 import type { RowWarnings } from "./row-warnings.ts";
+import { StallAlarm } from "./stall-alarm.ts";
 
 export interface RowGuardOptions {
   readonly world: World;
@@ -110,13 +111,15 @@ export class RowGuard {
   }
 
   async watch(signal: AbortSignal): Promise<never> {
-    const { world, log, altered } = this.#options;
+    const { world, log, altered, warnings } = this.#options;
+    const alarm = new StallAlarm("rows", warnings);
     for (;;) {
       await world.clock.sleep(pollMs, signal);
       try {
         const startedMs = world.clock.monotonicMs();
         const isPass = !this.#isListed || startedMs >= this.#nextPassMs;
         if (isPass || altered.size > 0) await this.#round(isPass, signal);
+        alarm.passed();
         const endedMs = world.clock.monotonicMs();
         if (!isPass) continue;
         this.#nextPassMs = endedMs + Math.min(passPauseMsMax, passPauseMsMin + (endedMs - startedMs) * passPauseFactor);
@@ -126,6 +129,7 @@ export class RowGuard {
         // Replication has its own connections and decides whether a server is lost.
         if (!isServerFault(error)) throw error;
         log.warn("rows are compared later", { error });
+        alarm.failed(error);
         await world.clock.sleep(retryMs, signal);
       }
     }
