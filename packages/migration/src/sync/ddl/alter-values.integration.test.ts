@@ -5,7 +5,7 @@ import { afterAll, beforeAll, describe, expect, test } from "vitest";
 import { plainStart } from "../../testing/subtask.ts";
 import { createSyncUnit } from "../sync-unit.ts";
 import { catchUp, check, comparingRows, doubtsOf, prepare, warningsOf } from "../testing/history.ts";
-import { comparedWarnings, expectEqual, never, start, synced, world } from "../testing/running-unit.ts";
+import { comparedWarnings, expectEqual, expectSameStructures, never, start, synced, world } from "../testing/running-unit.ts";
 
 const servers = new AsyncDisposableStack();
 let source: DatabaseServer;
@@ -32,20 +32,35 @@ describe("a zone that the target does not know", () => {
   test("values of another season stop the task", () =>
     check(source, target, { copied: dated("2020-07-01"), logged: toTimestamp, stopsWith: 36061 }));
 
-  test("a partition's bound in another season is reported", async () => {
+  test("defaults and bounds in another season mean the same moments", async () => {
+    const bounds = ["2020-03-01", "2020-07-01", "2020-10-25 02:30:00"].map(
+      (at, number) => `PARTITION p${number} VALUES LESS THAN (UNIX_TIMESTAMP('${at}'))`,
+    );
+    const logged = `${inWinter}; CREATE TABLE u (at TIMESTAMP NOT NULL DEFAULT '2020-06-01') PARTITION BY RANGE (UNIX_TIMESTAMP(at)) (${bounds.join()});
+      ALTER TABLE t ADD n TIMESTAMP(2) NULL DEFAULT '2020-07-01 10:00:00.25', ADD timestamp DATETIME DEFAULT '2020-07-01', ADD z TIMESTAMP DEFAULT '0000-00-00',
+        ADD w TIMESTAMP NULL DEFAULT '2020-12-01' COMMENT 'é'; SET timestamp = 1593561600; ALTER TABLE t ADD s TIMESTAMP NULL DEFAULT '2020-01-01'`;
+    expect(await warningsOf(await prepare(source, target, { copied: dated("2020-07-01"), logged }))).toEqual([]);
+    await expectSameStructures(source, target, "d");
+    expect(await target.sql("SELECT UNIX_TIMESTAMP(n) AS n, UNIX_TIMESTAMP(s) AS s FROM d.t")).toEqual([
+      { n: "1593590400.25", s: "1577833200" },
+    ]);
+  });
+
+  test("a bound of an unusual form in another season is reported", async () => {
     const logged = `${inWinter}; CREATE TABLE t (at TIMESTAMP NOT NULL) PARTITION BY RANGE (UNIX_TIMESTAMP(at))
-      (PARTITION p VALUES LESS THAN (UNIX_TIMESTAMP('2020-07-01')))`;
+      (PARTITION p VALUES LESS THAN (UNIX_TIMESTAMP('2020/07/01')))`;
     expect(await warningsOf(await prepare(source, target, { copied: "DO 0", logged }))).toMatchObject([{ code: 26107 }, { code: 36173 }]);
   });
 
-  test("a new table's default in another season is reported after it is gone", async () => {
-    const logged = `${inWinter}, binlog_row_image = MINIMAL; CREATE TABLE t (id INT PRIMARY KEY, at TIMESTAMP NULL DEFAULT '2020-07-01');
+  test("a new table's default of an unusual form in another season is reported after it is gone", async () => {
+    const logged = `${inWinter}, binlog_row_image = MINIMAL; CREATE TABLE t (id INT PRIMARY KEY, at TIMESTAMP NULL DEFAULT '2020/07/01');
       INSERT INTO t (id) VALUES (1); ALTER TABLE t MODIFY at TIMESTAMP NULL`;
     expect(await doubtsOf(await prepare(source, target, { copied: "DO 0", logged }))).toMatchObject([{ code: 36173 }]);
   });
 
   test.each([
-    ["2020-07-01", [{ code: 26107 }, { code: 36173 }]],
+    ["2020-07-01", []],
+    ["2020/07/01", [{ code: 26107 }, { code: 36173 }]],
     ["1970-01-01 01:00:01", []],
   ])("years after the zone's last summer time, the default %s gives the warnings %j", async (at, warnings) => {
     const logged = `SET time_zone = 'Europe/Berlin', timestamp = 1700000000; ALTER TABLE t ADD n TIMESTAMP NULL DEFAULT '${at}'`;
@@ -56,7 +71,8 @@ describe("a zone that the target does not know", () => {
     ["ADD n DATETIME DEFAULT NOW(), ADD m TIMESTAMP DEFAULT NOW(), ADD k INT DEFAULT (id + 1)", []],
     ["ADD m TIMESTAMP NULL, ADD n DATETIME DEFAULT (UTC_TIMESTAMP())", []],
     ["ADD n DATETIME DEFAULT (FROM_UNIXTIME(id))", [{ code: 36173 }]],
-    ["ADD n TIMESTAMP NULL DEFAULT '2020-07-01'; ALTER TABLE t MODIFY n TIMESTAMP NULL", [{ code: 36173 }, { code: 36174 }]],
+    ["ADD n TIMESTAMP NULL DEFAULT '2020-07-01'; ALTER TABLE t MODIFY n TIMESTAMP NULL", []],
+    ["ADD n TIMESTAMP NULL DEFAULT '2020/07/01'; ALTER TABLE t MODIFY n TIMESTAMP NULL", [{ code: 36173 }, { code: 36174 }]],
   ])("%s gives the warnings %j", async (changes, warnings) => {
     const config = await prepare(source, target, { copied: dated("2020-07-01"), logged: `${inWinter}; ALTER TABLE t ${changes}` });
     expect(await warningsOf(config)).toMatchObject(warnings);

@@ -107,7 +107,11 @@ export class DdlHandler {
   async handle(given: QueryEvent, place: EventPlace, signal: AbortSignal): Promise<DdlOutcome> {
     const { shards, definitions, temporary, places, operators } = this.#options;
     const zoned = await this.#zones.withBoundZone(given, signal);
-    const written = new LoggedDdl(this.#options, await correctGeneratedCreate(this.#options, zoned, signal));
+    const corrected = await correctGeneratedCreate(this.#options, zoned, signal);
+    // Shards compare their statements as they were written.
+    const { event: timed, settled } =
+      shards === null ? await this.#zones.withSameMoments(corrected, this.#options, signal) : { event: corrected, settled: null };
+    const written = new LoggedDdl(this.#options, timed);
     const [altered] = written.outline?.what === "alter table" ? concernedNames(written.outline, written.event.schema) : [];
     const event =
       altered === undefined
@@ -142,7 +146,7 @@ export class DdlHandler {
     if (outline !== null && treatmentOf(outline).kind === "follow") await this.#restoreKeys(outline, event, signal);
     if (outline?.what === "create table" && outcome.executed > 0) await startCounter(this.#options, logged, signal);
     await noteAlteredTables(this.#options, logged, outcome.changes, signal);
-    if (outcome.executed > 0) await warnOfLastingDoubts({ ...this.#options, zones: this.#zones }, outcome.changes, logged, signal);
+    if (outcome.executed > 0) await warnOfLastingDoubts({ ...this.#options, zones: this.#zones, settled }, outcome.changes, logged, signal);
     // The source's defaults have changed even if the target's have not.
     else if (outline?.what.endsWith("database") === true) this.#charsets.follow(outline.names[0]?.schema ?? event.schema, null);
     if (outcome.executed === 0 || shards !== null) return outcome;

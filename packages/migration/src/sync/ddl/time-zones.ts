@@ -4,6 +4,8 @@ import { offsetText, zoneOffset } from "../../expression/core/local-time.ts";
 import { knowsZone } from "../../live/servers.ts";
 import { textLiteral } from "../../target/core/meta-tables.ts";
 import type { Target } from "../../target/target.ts";
+import { type LiteralParts, localLiterals, withTimes } from "./core/local-literals.ts";
+import { type LoggingServer, sqlModeOf } from "./core/logged-statement.ts";
 import { readNewSession } from "./server-defaults.ts";
 
 export interface TimeZonesOptions {
@@ -11,6 +13,11 @@ export interface TimeZonesOptions {
   readonly target: Target;
   /** The task's time zone, for statements logged without one. */
   readonly timezone: string;
+}
+
+export interface SettledEvent {
+  readonly event: QueryEvent;
+  readonly settled: LiteralParts | null;
 }
 
 interface Period {
@@ -66,6 +73,28 @@ export class TimeZones {
     if (event.timeZone !== null || !hasZonedBound(event.sql)) return event;
     const { timeZone } = await readNewSession(await this.#options.source(), signal);
     return { ...event, timeZone };
+  }
+
+  /**
+   * Where an offset stands in for the zone, rewrites the times of other seasons so that they mean the same moments. `settled` is null if
+   * the statement was left alone.
+   */
+  async withSameMoments(event: QueryEvent, server: LoggingServer, signal: AbortSignal): Promise<SettledEvent> {
+    const { sql, sqlBytes, timeZone } = event;
+    const isRewritable = /TIMESTAMP/i.test(sql) && Buffer.from(sql).equals(sqlBytes);
+    if (!isRewritable || (await this.isExact(event, signal))) return { event, settled: null };
+    const { flavor, sourceVersion: version } = server;
+    const { literals, ...settled } = localLiterals(sql, { flavor, version, sqlMode: sqlModeOf(event, flavor) });
+    const zones = `${textLiteral(timeZone ?? "")}, ${textLiteral(await this.of(event, signal))}`;
+    const source = await this.#options.source();
+    const times = await Promise.all(
+      literals.map(async ({ time }) => {
+        const moved = `NULLIF(CONVERT_TZ('${time}', ${zones}), CAST('${time}' AS DATETIME))`;
+        return (await source.query(`SELECT DATE_FORMAT(${moved}, '%Y-%m-%d %H:%i:%s')`, signal)).rows[0]?.[0] ?? null;
+      }),
+    );
+    const text = withTimes(sql, literals, times);
+    return { event: { ...event, sql: text, sqlBytes: Buffer.from(text) }, settled };
   }
 
   /** False if an offset stands in for a zone, whose offset may change over the years. */

@@ -15,6 +15,7 @@ import { dmErrors } from "../../errors.ts";
 import { hasRows } from "../../live/servers.ts";
 import { bytesOf } from "../../target/core/meta-tables.ts";
 import { comparedKey } from "../../target/row-warning-store.ts";
+import type { LiteralParts } from "../ddl/core/local-literals.ts";
 import { reusesColumnName } from "../ddl/core/reused-names.ts";
 import { mayBeComputedDifferently, mayBeMisread } from "../ddl/core/unportable-defaults.ts";
 import type { PlaceName } from "../ddl/core/written-statement.ts";
@@ -29,7 +30,7 @@ const yearSeconds = 365 * 86_400;
 
 /** Call after a statement has run in the target. */
 export async function warnOfLastingDoubts(
-  options: DdlHandlerOptions & { readonly zones: TimeZones },
+  options: DdlHandlerOptions & { readonly zones: TimeZones; readonly settled: LiteralParts | null },
   changes: readonly TrackedChange[],
   logged: LoggedDdl,
   signal: AbortSignal,
@@ -41,7 +42,7 @@ export async function warnOfLastingDoubts(
     const { table } = change;
     const before = change.kind === "tableAltered" ? change.before : null;
     const reasons = before === null ? [] : await endedRisks(options, before, table, event.sql, signal);
-    const zoned = zonedPart(before, table, event.sql);
+    const zoned = zonedPart(before, table, event.sql, options.settled);
     const year = { firstSeconds: event.timestamp - yearSeconds, lastSeconds: event.timestamp };
     if (
       zoned !== null &&
@@ -183,14 +184,20 @@ function addedColumns(before: TableDefinition | null, after: TableDefinition): C
 }
 
 /** What the statement may have computed for another season than its own; null if nothing. */
-export function zonedPart(before: TableDefinition | null, after: TableDefinition, sql: string): string | null {
-  if (hasZonedBound(sql) && after.partitioning !== undefined) return "a partition's bound";
+export function zonedPart(
+  before: TableDefinition | null,
+  after: TableDefinition,
+  sql: string,
+  settled: LiteralParts | null = null,
+): string | null {
+  if (hasZonedBound(sql) && settled?.hasAllBounds !== true && after.partitioning !== undefined) return "a partition's bound";
   // A constant default also fills the inserts whose row image omits the column.
   const isNewConstant = ({ name, type, defaultSql = "" }: ColumnDefinition) =>
     type.name === "timestamp" &&
     defaultSql.startsWith("'") &&
     (before === null || (mentions(sql, name) && before.columns.find((column) => column.name === name)?.defaultSql !== defaultSql));
-  const zoned = [...addedColumns(before, after), ...after.columns.filter(isNewConstant)].find(({ type, defaultSql = "NULL" }) => {
+  const zoned = [...addedColumns(before, after), ...after.columns.filter(isNewConstant)].find(({ name, type, defaultSql = "NULL" }) => {
+    if (settled?.columns.includes(name.toLowerCase()) === true) return false;
     if (/^\(?(?:NULL|0|'0000-.*|(?:current_timestamp|now|curdate|curtime|utc_(?:date|time|timestamp))(?:\(\d?\))?)\)?$/i.test(defaultSql))
       return false;
     const readsTimestamp = after.columns.some((input) => input.type.name === "timestamp" && mentions(defaultSql, input.name));
