@@ -14,7 +14,7 @@ import { shardName, type TableRef } from "./core/group.ts";
 import { type KeyValues, rowsNotIn, selectByKey, shownKey } from "./core/key-values.ts";
 
 /** Reads the configurations of all started sources of the task. */
-export type TaskSubtasks = () => Promise<readonly SubtaskConfig[]>;
+export type TaskSubtasks = (signal: AbortSignal) => Promise<readonly SubtaskConfig[]>;
 
 export interface RoutedShard extends TableRef {
   readonly route: Route;
@@ -107,7 +107,7 @@ export class KeyCollisions implements Disposable {
   }
 
   async subtasks(): Promise<readonly SubtaskConfig[]> {
-    return (this.#subtasks ??= await this.#readSubtasks());
+    return (this.#subtasks ??= await this.#readSubtasks(this.#signal));
   }
 
   [Symbol.dispose](): void {

@@ -20,7 +20,7 @@ export async function readTaskTables(
   readSubtasks: TaskSubtasks | undefined,
   signal: AbortSignal,
 ): Promise<TaskTable[]> {
-  const all = await readSubtasks?.().catch((error: unknown) => {
+  const all = await readSubtasks?.(signal).catch((error: unknown) => {
     throw metastoreErrors.unavailable.is(error) ? dmErrors.shardsUnknown([], error) : error;
   });
   const others = (all ?? []).filter((each) => addressOf(each) !== addressOf(config));

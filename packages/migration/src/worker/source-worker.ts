@@ -247,7 +247,7 @@ export class SourceWorker implements AsyncDisposable {
       onReached: (reached) => void this.#saveReached(task, { ...reached, start: startId }),
       streamIds: this.#streamIds,
       relay: this.#options.relay,
-      subtasks: () => this.#readSubtasks(task),
+      subtasks: (signal) => unlessAborted(this.#readSubtasks(task), signal),
       ...(onFailed === undefined ? {} : { onFailed: (unit, canResume) => onFailed(task, unit, canResume) }),
     });
     const entry: Entry = {

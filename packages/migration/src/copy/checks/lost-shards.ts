@@ -23,7 +23,7 @@ export async function checkOtherShards(
   const { config, target } = run;
   const places = new Map(tables.map(({ route }) => [quoteTable(route.schema, route.table), route]));
   const shards = (await readPlans(target, `id <> ${textLiteral(config.sourceId)}`, signal)).filter(({ plan }) => places.has(plan.place));
-  const subtasks = shards.length === 0 ? [] : await run.subtasks();
+  const subtasks = shards.length === 0 ? [] : await run.subtasks(signal);
   const own = new Set(tables.map(({ schema, table }) => quoteTable(schema, table)));
   const isOther = ({ id, schema, table }: (typeof shards)[number]) => {
     const member = subtasks.find(({ sourceId }) => sourceId === id);

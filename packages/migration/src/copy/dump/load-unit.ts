@@ -166,7 +166,7 @@ class LoadUnit implements Unit {
     if (mode === "load&sync" && (await wasLoaded(target, this.#checkpoint, signal)) && (await folder.list())?.has("metadata") !== true)
       return;
     const dump = await openLoadedDump(folder);
-    await this.#refuseOthersDump(dump);
+    await this.#refuseOthersDump(dump, signal);
     const loaded = await this.#loadDump(dump, target, signal).catch(async (error: unknown) => {
       // Files that are being replaced fail in many ways, and none of those errors names the cause.
       const cause = signal.aborted ? null : await dump.confirm().catch((found: unknown) => found);
@@ -185,10 +185,10 @@ class LoadUnit implements Unit {
   }
 
   /** A dump may be loaded under another source's name, but not in place of a source of the same task. */
-  async #refuseOthersDump({ folder, sizes }: LoadedDump): Promise<void> {
+  async #refuseOthersDump({ folder, sizes }: LoadedDump, signal: AbortSignal): Promise<void> {
     const mark = sizes.keys().find(isOwnerFile);
     if (mark === undefined || sizes.has(ownerFile(this.#config.sourceId))) return;
-    const subtasks = (await this.#subtasks?.()) ?? [];
+    const subtasks = (await this.#subtasks?.(signal)) ?? [];
     if (subtasks.some(({ sourceId }) => ownerFile(sourceId) === mark)) throw dmErrors.dumpFolderShared([folder.path, mark]);
   }
 

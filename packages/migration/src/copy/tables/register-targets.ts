@@ -30,7 +30,7 @@ export async function registerTargets(
     const { schema, table } = route;
     // The source that came first has looked, and the rows may be its own. One that has left the task may be this one under another id.
     const writers = await store.otherSources(schema, table, signal);
-    if (writers.length > 0) subtasks ??= await run.subtasks();
+    if (writers.length > 0) subtasks ??= await run.subtasks(signal);
     if (writers.some((id) => isIdOfAny(subtasks ?? [], id))) continue;
     const name = quoteTable(schema, table);
     await storeWarning(run, surplusKey(name), dmErrors.targetNotEmpty([name]), signal);

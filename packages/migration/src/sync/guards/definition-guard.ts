@@ -48,7 +48,7 @@ export interface Replication extends TargetNames {
   readonly target: Target;
   readonly filter: TableFilter;
   /** Other sources may write to the same schemas. */
-  readonly sharesSchemas: () => Promise<boolean>;
+  readonly sharesSchemas: (signal: AbortSignal) => Promise<boolean>;
   readonly tables: Pick<Tables, "isWanted" | "hasLoggedCascades">;
   /** The structure that rows are read with now. Null if none is known yet, or if shards wait. */
   readonly tracked: (schema: string, table: string) => TableDefinition | null;
@@ -345,7 +345,7 @@ export class DefinitionGuard {
     const present = read.flatMap(({ place, shown }) => (shown === null ? [] : place));
     await warnOfUnloggedTables(source, present, this.#rowWarnings, signal);
     const withSchemas = this.#schemasMark !== null || (withWarned && this.#schemaWarnings.length > 0);
-    const readSchemas = async () => ((await sharesSchemas()) ? [] : readRoutedSchemas(source, replication, signal, textOf));
+    const readSchemas = async () => ((await sharesSchemas(signal)) ? [] : readRoutedSchemas(source, replication, signal, textOf));
     const schemas = withSchemas ? await readSchemas() : null;
     const hasCascades = await tables.hasLoggedCascades(source, signal);
     const { flavor, serverVersion, isTiDB } = source;

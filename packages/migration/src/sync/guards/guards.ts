@@ -96,7 +96,7 @@ export class Guards {
       formerCollations: config.formerCollations,
       filterRisks: createFilterRisks({ ...config, where: whereOf(config) }, (schema, table) => tables.isWanted(schema, table)),
       tracked: (schema, table) => (shards?.holds.isEmpty === false ? null : tables.current(schema, table)),
-      sharesSchemas: async () => shards !== null && (await subtasks?.())?.length !== 1,
+      sharesSchemas: async (signal) => shards !== null && (await subtasks?.(signal))?.length !== 1,
       mayKeep: (schema, table) => shards !== null || eventFilter.hasRulesFor(schema, table),
     };
   }

@@ -20,7 +20,7 @@ interface Task {
 /** Other tasks and sources, tables that are dropped or being added, and ignored statements leave such rows. */
 export async function mayHaveOthersRows(task: Task, { id, sources }: Pairing, signal: AbortSignal): Promise<boolean> {
   const { config, subtasks, tables, mayHaveKeptRows } = task;
-  if (config.shardMode !== "" || ((await subtasks?.())?.length ?? 1) > 1) return true;
+  if (config.shardMode !== "" || ((await subtasks?.(signal))?.length ?? 1) > 1) return true;
   if (sources.some(({ schema, name }) => mayHaveKeptRows(schema, name))) return true;
   if (sources.every((source) => nameOf(source) === id)) return false;
   const wasEmpty = config.mode === "all" && sources.every(({ schema, name }) => !tables.originOf(schema, name).hadRows);

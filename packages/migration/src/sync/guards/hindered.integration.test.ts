@@ -1,5 +1,5 @@
-/** Automatic comparisons go on past a table that cannot be read, and say so when they cannot go on. */
-import type { World } from "@skein/base";
+/** Automatic comparisons when a table cannot be read, a server refuses them, or no master answers. */
+import { unlessAborted, type World } from "@skein/base";
 import type { DatabaseServer } from "@skein/servers";
 import { afterAll, beforeAll, expect, test } from "vitest";
 import { testSubtask } from "../../testing/subtask.ts";
@@ -44,4 +44,16 @@ test("a source that refuses their connections gives a warning, for as long as it
   } finally {
     await running.kill();
   }
+});
+
+test("a stop does not wait for a master that a comparison has asked", async () => {
+  const config = await prepare(mariadb, other, { copied: "CREATE TABLE t (v INT)", logged: "DO 0" });
+  const asked = Promise.withResolvers<void>();
+  const running = start(comparingRows(config), "w1", world, null, (signal) => {
+    asked.resolve();
+    return unlessAborted(new Promise(() => {}), signal);
+  });
+  await asked.promise;
+  await running.unit.stop(10_000);
+  expect(await running.ended).toEqual({ error: null });
 });
