@@ -166,3 +166,10 @@ test.each([
   const parse = (text: string) => parseCreateTable(`CREATE TABLE t (a int, b int) PARTITION BY ${text}`, { flavor: "mysql", schema: "s" });
   expect(definitionDifferences(parse(ours), parse(theirs), { source: "mysql", target: "mysql" })).toHaveLength(count);
 });
+
+test("a period that a table in MySQL lacks is a difference", () => {
+  const columns = "a date NOT NULL, b date NOT NULL";
+  expect(differences(["mariadb", `(${columns}, PERIOD FOR p (a, b))`], ["mysql", `(${columns})`])).toEqual([
+    "PERIOD FOR p (a, b) is only in the source",
+  ]);
+});

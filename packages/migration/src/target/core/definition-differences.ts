@@ -263,6 +263,8 @@ function factsOf(table: TableDefinition, families: Sides): Facts {
   for (const index of table.indexes)
     add(`index ${index.name}`, { definition: indexText(index, columns, families), comment: index.comment });
   for (const key of table.foreignKeys) add(keyLabel(key));
+  // A period refuses rows that end before they begin. Within a family it is among the options.
+  for (const option of isSameFamily ? [] : (table.options ?? [])) if (/^PERIOD FOR (?!SYSTEM_TIME )/.test(option)) add(option);
   add("table", {
     "number of checks": String(checksOf(table, families).length),
     collation: collationOf(table.collation, families),
