@@ -168,3 +168,29 @@ describe("values inside MySQL JSON", () => {
     expect(await values(mysql)).toEqual(await values(mysql8));
   });
 });
+
+describe.each(["FULL", "MINIMAL"])("with %s row images, a document that changes only the form of a number arrives", (image) => {
+  const child = "CREATE TABLE c (id INT PRIMARY KEY, FOREIGN KEY (id) REFERENCES t (id) ON DELETE CASCADE); INSERT c VALUES (1)";
+  const twice = `UPDATE t SET j = '{"p": 11}' WHERE id = 1; UPDATE t SET j = '{"p": 10.0}' WHERE id = 1`;
+  test.each([
+    ["by a delete and an insert", "DO 0", `DELETE FROM t WHERE id = 1; INSERT t VALUES (1, '{"p": 10.0}')`],
+    ["by REPLACE", "DO 0", `REPLACE t VALUES (1, JSON_OBJECT('p', 10.00)), (2, '[-0.0]')`],
+    ["by two updates", "DO 0", twice],
+    ["in a parent table", child, twice],
+  ])("%s", async (_name, more, changes) => {
+    const copied = `CREATE TABLE t (id INT PRIMARY KEY, j JSON); INSERT t VALUES (1, '{"p": 10}'), (2, '[0.0]'); ${more}`;
+    const logged = `SET binlog_row_image = ${image}; BEGIN; ${changes}; COMMIT; SET binlog_row_image = DEFAULT`;
+    await catchUp(await prepare(mysql8, mysql, { copied, logged }));
+    const printed = "SELECT id, CAST(j AS CHAR) AS j FROM d.t ORDER BY id";
+    expect(await mysql.sql(printed)).toEqual(await mysql8.sql(printed));
+    await expectEqual(mysql8, mysql, "d");
+  });
+});
+
+test("so does MariaDB's text in a parent table with a JSON column of MySQL, which keeps its children", async () => {
+  const tables =
+    "CREATE TABLE t (id INT PRIMARY KEY, j JSON); CREATE TABLE c (id INT PRIMARY KEY, FOREIGN KEY (id) REFERENCES t (id) ON DELETE CASCADE)";
+  const copied = `${tables}; INSERT t VALUES (1, '{"a": 1, "p": 10}'); INSERT c VALUES (1)`;
+  await catchUp(await prepare(mariadb, mysql8, { prepared: tables, copied, logged: `UPDATE t SET j = '{"p":10.0,"a":1}'` }));
+  expect(await mysql8.sql("SELECT CAST(j AS CHAR) AS j FROM d.t JOIN d.c USING (id)")).toEqual([{ j: '{"a": 1, "p": 10.0}' }]);
+});

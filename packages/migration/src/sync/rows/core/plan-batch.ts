@@ -10,6 +10,7 @@
 import type { ByteString, Row } from "@skein/mysql";
 import { advanceCounter } from "./advance-counter.ts";
 import { copiesIn, countedInserts, type RemovalList, removalLists } from "./counted-rows.ts";
+import { maySeemUnchanged } from "./equal-documents.ts";
 import type { CountedChanges, Entry, NetChanges, SerialChange } from "./net-changes.ts";
 import { isUpserted } from "./own-columns.ts";
 import { hasAll } from "./partial-rows.ts";
@@ -313,7 +314,7 @@ function laneStatements({ items, serial, counted, passing }: LaneWork, limits: B
       removals.deleteWhere(after.plan, obstacles(after.plan, after.row));
       puts.add("replace", after.plan, after.row);
     } else if (before === null) puts.add("insert", after.plan, after.row);
-    else if (before.plan !== after.plan || movesUniqueValue(entry)) {
+    else if (before.plan !== after.plan || movesUniqueValue(entry) || maySeemUnchanged(after.plan, before.row, after.row)) {
       removals.add("delete", before.plan, before.row);
       sought.add(before.plan, 1);
       puts.add("insert", after.plan, after.row);

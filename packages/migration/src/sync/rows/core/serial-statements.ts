@@ -1,5 +1,6 @@
 /** Changes applied in source order. Consecutive inserts into one table share statements. */
 import type { ByteString, PartialRow, Row } from "@skein/mysql";
+import { maySeemUnchanged } from "./equal-documents.ts";
 import type { SerialChange } from "./net-changes.ts";
 import { differsIn, isUpserted } from "./own-columns.ts";
 import { hasAll, hasKey, patched } from "./partial-rows.ts";
@@ -31,7 +32,8 @@ export function serialStatements(changes: readonly SerialChange[], limits: State
       if (!plan.hasStricterKey && hasKey(plan, before)) writer.makeRoom(plan, rivals(plan, after, before));
       writer.update(plan, before, after);
       writer.put(plan, after, true);
-    } else writer.update(plan, before, after);
+    } else if (maySeemUnchanged(plan, before, after)) writer.rewrite(plan, before, after, false);
+    else writer.update(plan, before, after);
   }
   return writer.end();
 }
