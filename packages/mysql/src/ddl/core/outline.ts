@@ -100,7 +100,7 @@ export function outlineStatement(text: string, options: SqlDialectOptions): Stat
   const tokens = tokenize(text, options);
   while (tokens.at(-1)?.text === ";" && tokens.at(-1)?.kind === "operator") tokens.pop();
   while (tokens[0]?.text === ";" && tokens[0].kind === "operator") tokens.shift();
-  return tokens.length === 0 ? null : new Outliner(text, tokens).outline();
+  return tokens.length === 0 ? null : new Outliner(text, tokens, /\bORACLE\b/i.test(options.sqlMode ?? "")).outline();
 }
 
 /** Whether ALTER DATABASE continues with an option, and names no schema: `COMMENT 'x'`, but not `comment COMMENT 'x'`. */
@@ -112,11 +112,14 @@ export function isSchemaOption(keyword: string, next: string): boolean {
 class Outliner {
   readonly #text: string;
   readonly #tokens: readonly Token[];
+  /** Functions that need no parentheses. */
+  readonly #bareCalls: readonly string[];
   readonly #names: NameInText[] = [];
   #at = 0;
   #ifExists = false;
 
-  constructor(text: string, tokens: readonly Token[]) {
+  constructor(text: string, tokens: readonly Token[], isOracleMode: boolean) {
+    this.#bareCalls = ["CURRENT_USER", "CURRENT_ROLE", ...(isOracleMode ? ["SYSDATE"] : [])];
     this.#text = text;
     this.#tokens = tokens;
   }
@@ -346,7 +349,7 @@ class Outliner {
       else if (depth === 0 && keyword === "CASE") openCases++;
       else if (depth === 0 && keyword === "END") openCases--;
       else if (kind === "variable") calls.add(token.text);
-      else if (hasArguments || keyword === "CURRENT_USER" || keyword === "CURRENT_ROLE") calls.add(keyword);
+      else if (hasArguments || this.#bareCalls.includes(keyword)) calls.add(keyword);
       if (depth <= 0 && openCases <= 0 && !hasArguments) return;
     }
   }

@@ -4,8 +4,8 @@ import { ddlWay } from "./ddl-way.ts";
 import { treatmentOf } from "./statement-treatment.ts";
 import { concernedNames, type PlaceName, valueOfItsOwn, writtenStatement } from "./written-statement.ts";
 
-function outlined(sql: string): StatementOutline {
-  const outline = outlineStatement(sql, { flavor: "mariadb" });
+function outlined(sql: string, sqlMode = ""): StatementOutline {
+  const outline = outlineStatement(sql, { flavor: "mariadb", sqlMode });
   if (outline === null) throw new Error("no statement");
   return outline;
 }
@@ -142,6 +142,8 @@ test("values that each server makes up for itself", () => {
   expect(valueOfItsOwn(outlined("alter table t add b binary(16) default unhex(replace(uuid(), '-', ''))"))).toBe("UUID()");
   expect(valueOfItsOwn(outlined("alter table t add b int default case when a then rand() end"))).toBe("RAND()");
   expect(valueOfItsOwn(outlined("alter table t add b int default abs(1) references user (id)"))).toBeNull();
+  expect(valueOfItsOwn(outlined("alter table t add b date default sysdate", "ORACLE"))).toBe("SYSDATE()");
+  expect(valueOfItsOwn(outlined("alter table t add b date default sysdate"))).toBeNull();
   expect(valueOfItsOwn(outlined("alter table t add b int default @@server_id"))).toBe("@@server_id");
   expect(valueOfItsOwn(outlined("alter table t add b text default database()"))).toBeNull();
   expect(valueOfItsOwn(outlined("alter table t add b text default database()"), true)).toBe("DATABASE()");
