@@ -1,8 +1,9 @@
 /** What may make one table differ in the target. The precheck asks before a start, and replication after each change of the table. */
 
 import type { CodedError } from "@skein/base";
-import type { Connection, TableDefinition } from "@skein/mysql";
+import { type Connection, type ForeignKeyDefinition, quoteTable, type TableDefinition } from "@skein/mysql";
 import { losesJsonTypes } from "../sync/ddl/server-defaults.ts";
+import { isCascading } from "../sync/rows/core/foreign-key-roles.ts";
 import type { FilterRisks } from "./core/filter-risks.ts";
 import { regexRisks, unloggedRisks, versionRisks } from "./core/generated-risks.ts";
 import {
@@ -16,6 +17,7 @@ import {
 } from "./core/missed-cascades.ts";
 import { constantDefaultRisks } from "./core/session-risks.ts";
 import { cascadeRisks, checkedKeyRisks, jsonRisks, partitionRisks, valueRisks } from "./core/value-risks.ts";
+import { missingParentRisks } from "./missing-parents.ts";
 import { unknownZoneRisks } from "./unknown-zones.ts";
 
 export interface Migration {
@@ -51,7 +53,18 @@ export async function tableRisks(
     ...(losesJsonTypes(source, target) ? jsonRisks(own, there) : []),
     ...(logsCascades.source || logsCascades.target ? keyOrderRisks(own, cascadesDiffer) : []),
     ...(replication === null ? [] : replicationRisks(own, there, migration, replication)),
+    ...(there === null ? [] : await missingParentRisks(target, own, keysToOutside(own, migration), there, signal)),
   ];
+}
+
+/** Without those whose cascades have a warning of their own. */
+function keysToOutside({ schema, name, foreignKeys }: TableDefinition, { logsCascades, replication }: Migration): ForeignKeyDefinition[] {
+  if (replication === null) return [];
+  return foreignKeys.filter(
+    ({ referencedSchema, referencedTable, onDelete, onUpdate }) =>
+      !replication.isMigrated(referencedSchema ?? schema, referencedTable) &&
+      (logsCascades.source || !(isCascading([onDelete, onUpdate]) || replication.cascadesUpdates(quoteTable(schema, name)))),
+  );
 }
 
 /** The part that needs no more of the source than a dump tells. */

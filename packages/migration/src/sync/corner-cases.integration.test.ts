@@ -637,3 +637,16 @@ test("so are MySQL's, which it computes for each row, if the target is MariaDB",
     "a",
   ]);
 });
+
+test.each([
+  ["DROP TABLE d.é", ["`d`.`é` is neither migrated nor in the target"]],
+  ["DO 0", []],
+  ["DROP TABLE d.é; ALTER TABLE d.c DROP FOREIGN KEY f", []],
+])("a foreign key whose parent is not migrated, after %s in the target, gives %j", async (change, texts) => {
+  const copied = "CREATE TABLE é (id INT PRIMARY KEY); CREATE TABLE c (p INT, CONSTRAINT f FOREIGN KEY (p) REFERENCES é (id))";
+  const config = await prepare(mariadb, other, { copied, logged: "DO 0" });
+  await other.sql(`SET foreign_key_checks = 0; ${change}; SET foreign_key_checks = 1`);
+  const blockAllowList = { ...config.blockAllowList, ignoreTables: [{ schema: "d", table: "é" }] };
+  const warnings = (await doubtsOf({ ...config, blockAllowList })).filter(({ code }) => code === 26135);
+  expect(warnings.map(({ detail }) => detail)).toEqual(texts.map((text) => expect.stringContaining(text) as unknown));
+});

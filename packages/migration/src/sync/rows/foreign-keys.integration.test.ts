@@ -63,7 +63,7 @@ async function withoutSessions(copied: string, logged: string): Promise<SubtaskC
 
 test("a key to a table that is left out can change in a table that takes part in cascades", async () => {
   const logged = "UPDATE cart SET s = 2; UPDATE u SET id = 3 WHERE id = 2; DELETE FROM u WHERE id = 1";
-  expect(await doubtsOf(await withoutSessions(cartWithItems("ON DELETE CASCADE"), logged))).toEqual([]);
+  expect(await doubtsOf(await withoutSessions(cartWithItems("ON DELETE CASCADE"), logged))).toMatchObject([{ code: 26135 }]);
   expect(await other.sql("SELECT CONCAT_WS(' ', id, u, s, (SELECT GROUP_CONCAT(cart) FROM d.item)) AS v FROM d.cart")).toEqual([
     { v: "2 3 2 2" },
   ]);
