@@ -26,6 +26,7 @@ import { type DdlSession, executeDdl, forAllNodes, prepareDdlSession } from "./e
 import { Fence } from "./fence.ts";
 import { missingMetaSchema } from "./meta-schema.ts";
 import { isSkeinServer } from "./skein-server.ts";
+import { KillCounts, KillWatch, type OnAnswers } from "./swallowed-kills.ts";
 import { codedTargetError, StatementFailure, UnknownOutcome } from "./target-errors.ts";
 
 export interface TargetConfig {
@@ -67,6 +68,9 @@ export interface TransactionOptions {
   /** For `transaction`: runs after the statements, and rolls them back by throwing. */
   readonly beforeCommit?: () => Promise<void>;
 }
+
+/** `onAnswers` takes the results of its updates and deletes, unless the body checks them itself. */
+export type TransactionBody<T> = (connection: Connection, onAnswers: OnAnswers) => Promise<T>;
 
 export interface DdlOptions extends DdlSession {
   readonly signal?: AbortSignal;
@@ -117,7 +121,7 @@ export interface Target extends AsyncDisposable {
   /** All or nothing, under the fence: BEGIN, epoch, statements in one round trip, COMMIT in a second one. */
   transaction(statements: readonly string[], options?: TransactionOptions): Promise<ExecuteResult[]>;
   /** The same around work that needs the connection itself (LOAD DATA). `body` may run more than once. */
-  transactionWith<T>(body: (connection: Connection) => Promise<T>, options?: TransactionOptions): Promise<T>;
+  transactionWith<T>(body: TransactionBody<T>, options?: TransactionOptions): Promise<T>;
   /** Returns false when the target answered that the change is there already. */
   ddl(sql: string, options?: DdlOptions): Promise<boolean>;
   /** Not fenced, since `CREATE TABLE IF NOT EXISTS` in the meta schema is harmless. */
@@ -169,6 +173,7 @@ class FencedTarget implements Target {
   readonly #idle: Connection[] = [];
   readonly #open = new Set<Connection>();
   readonly #used = new WeakSet<Connection>();
+  readonly #kills = new KillCounts();
   readonly #closed = new AbortController();
   readonly #fence: Fence;
   #retryCount = 0;
@@ -282,7 +287,9 @@ class FencedTarget implements Target {
 
   async transaction(statements: readonly string[], options: TransactionOptions = {}): Promise<ExecuteResult[]> {
     let current = statements;
+    const watch = this.#watchFor(options);
     const run = async (connection: Connection, mark: CommitMark, signal: AbortSignal): Promise<ExecuteResult[]> => {
+      await watch?.beginTry(connection, signal);
       const all = [...current, mark.statement];
       const beginning = this.#fence.begin(connection, signal);
       // A table without transactions would keep what a replaced worker sends along with the check. Its earlier connections are closed.
@@ -295,6 +302,8 @@ class FencedTarget implements Target {
         return result.value;
       });
       if (current === statements) options.onResults?.(results);
+      watch?.onAnswers(current, results);
+      await watch?.confirm(connection, signal);
       if (options.beforeCommit !== undefined) await options.beforeCommit();
       await this.#commit(connection, signal);
       return results.slice(0, -1);
@@ -306,10 +315,13 @@ class FencedTarget implements Target {
     });
   }
 
-  async transactionWith<T>(body: (connection: Connection) => Promise<T>, options: TransactionOptions = {}): Promise<T> {
+  async transactionWith<T>(body: TransactionBody<T>, options: TransactionOptions = {}): Promise<T> {
+    const watch = this.#watchFor(options);
     const run = async (connection: Connection, mark: CommitMark, signal: AbortSignal): Promise<T> => {
+      await watch?.beginTry(connection, signal);
       await this.#fence.begin(connection, signal);
-      const result = await body(connection);
+      const result = await body(connection, (statements, results) => watch?.onAnswers(statements, results));
+      await watch?.confirm(connection, signal);
       await connection.execute(mark.statement, signal);
       await this.#commit(connection, signal);
       return result;
@@ -454,6 +466,11 @@ class FencedTarget implements Target {
     return new Backoff({ minMs: 10, maxMs: this.#config.retryWaitMaxMs ?? 3000 }, () => this.#world.random.float());
   }
 
+  /** A mere doubt must not stop a transaction that cannot be tried again. Its misses are reported. */
+  #watchFor({ outlastsRollback, repeat }: TransactionOptions): KillWatch | null {
+    return outlastsRollback === true && repeat === undefined ? null : new KillWatch(this.#kills);
+  }
+
   async #commit(connection: Connection, signal: AbortSignal): Promise<void> {
     await this.#world.faults.at("target:commit");
     // Lost before COMMIT was sent: the server rolls back, so the outcome is known.
@@ -495,6 +512,8 @@ class FencedTarget implements Target {
         ...(this.flavor === "mariadb" ? { check_constraint_checks: "0" } : {}),
         ...this.#config.session,
         ...fixedSession,
+        // The time limit ends a statement as a KILL does, which may pass for an empty result.
+        ...(this.flavor === "mariadb" ? { max_statement_time: "0" } : {}),
         sql_mode: this.#config.sqlMode ?? strictMode,
         time_zone: "+00:00",
         // Tables and rows arrive in any order. Replication turns the checks on for the changes that must cascade.
@@ -510,6 +529,7 @@ class FencedTarget implements Target {
       // It would turn a long list of rows into a join, which may search a poor index once for each. Older versions lack the setting.
       if (this.flavor === "mariadb")
         await connection.execute("SET SESSION in_predicate_conversion_threshold = 0", signal).catch(ignoreServerRefusal);
+      if (purpose === "transactions") await this.#kills.refresh(connection, signal);
       await this.#fence.register(connection, signal);
       return connection;
     } catch (error) {

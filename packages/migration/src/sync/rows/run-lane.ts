@@ -1,8 +1,9 @@
 /** A lane and its checkpoint as one transaction of the target. */
 
 import { ownTurnOf, type World } from "@skein/base";
-import { type ByteString, type Connection, MysqlServerError, type ResultSet } from "@skein/mysql";
-import type { Target, TransactionOptions } from "../../target/target.ts";
+import { type ByteString, type Connection, type ExecuteResult, MysqlServerError, type ResultSet } from "@skein/mysql";
+import type { OnAnswers } from "../../target/swallowed-kills.ts";
+import type { Target, TransactionBody, TransactionOptions } from "../../target/target.ts";
 import { Overtaken, StatementFailure } from "../../target/target-errors.ts";
 import { deleteEach } from "./core/counted-rows.ts";
 import type { Lane } from "./core/plan-batch.ts";
@@ -34,8 +35,8 @@ export async function runLane(
     return outcome;
   }
   for (let tries = 1; ; tries++) {
-    const apply = async (connection: Connection) => {
-      const session = new OverlappingSession(world.clock, connection, options.signal, lane);
+    const apply: TransactionBody<void> = async (connection, onAnswers) => {
+      const session = new OverlappingSession(world.clock, connection, onAnswers, options.signal, lane);
       for (const part of lane.parts) {
         for (const list of part.removals) await (tries <= listTriesMax ? removeRows(session, list) : session.execute(deleteEach(list)));
         await session.execute(part === lane.parts.at(-1) ? [...part.statements, ...checkpoint] : part.statements);
@@ -59,6 +60,7 @@ const listTriesMax = 5;
 class OverlappingSession implements RowSession {
   readonly #clock: World["clock"];
   readonly #connection: Connection;
+  readonly #onAnswers: OnAnswers;
   readonly #signal: AbortSignal | undefined;
   readonly #lane: Lane;
   readonly hasDeleteReturning: boolean;
@@ -66,7 +68,8 @@ class OverlappingSession implements RowSession {
   readonly raced: TablePlan[] = [];
   running: Promise<unknown> = Promise.resolve();
 
-  constructor(clock: World["clock"], connection: Connection, signal: AbortSignal | undefined, lane: Lane) {
+  constructor(clock: World["clock"], connection: Connection, onAnswers: OnAnswers, signal: AbortSignal | undefined, lane: Lane) {
+    this.#onAnswers = onAnswers;
     this.#clock = clock;
     this.#lane = lane;
     this.hasDeleteReturning = connection.flavor === "mariadb";
@@ -82,13 +85,18 @@ class OverlappingSession implements RowSession {
   async delete(sql: ByteString): Promise<number> {
     await this.running;
     const results = await this.#whileBuilding(this.#connection.executeAll([sql], this.#signal).catch(failIn([sql])));
-    this.found.addResults([sql], results);
+    this.#record([sql], results);
     return results[0]?.affectedRows ?? 0;
   }
 
   reportRace(plan: TablePlan): void {
     if (this.#lane.isTransactional) throw new Overtaken();
     this.raced.push(plan);
+  }
+
+  #record(statements: readonly ByteString[], results: readonly ExecuteResult[]): void {
+    this.found.addResults(statements, results);
+    this.#onAnswers(statements, results);
   }
 
   async #whileBuilding<T>(answer: Promise<T>): Promise<T> {
@@ -101,7 +109,7 @@ class OverlappingSession implements RowSession {
     await this.running;
     this.running = this.#connection
       .executeAll(statements, this.#signal)
-      .then((results) => this.found.addResults(statements, results), failIn(statements));
+      .then((results) => this.#record(statements, results), failIn(statements));
     this.running.catch(() => {}); // awaited by the next call
   }
 }

@@ -4,7 +4,7 @@
  */
 import { type Connection, type ExecuteResult, MysqlServerError, type ResultSet } from "@skein/mysql";
 import { dmErrors } from "../../errors.ts";
-import type { Target, TransactionOptions } from "../../target/target.ts";
+import type { Target, TransactionBody, TransactionOptions } from "../../target/target.ts";
 import { codedTargetError, StatementFailure } from "../../target/target-errors.ts";
 
 type MemoryRow = Readonly<Record<string, string>>;
@@ -335,7 +335,7 @@ export class MemoryTarget implements Target {
   }
 
   /** The body is given no more than replication asks of a connection. */
-  transactionWith<T>(body: (connection: Connection) => Promise<T>, options: TransactionOptions = {}): Promise<T> {
+  transactionWith<T>(body: TransactionBody<T>, options: TransactionOptions = {}): Promise<T> {
     const { server, broken, gate } = this.#options;
     const executeAll = async (statements: readonly string[]) => {
       const results: ExecuteResult[] = [];
@@ -345,7 +345,8 @@ export class MemoryTarget implements Target {
       }
       return results;
     };
-    return this.#retried(options, () => body({ executeAll, query: async (sql: string) => server.select(sql) } as unknown as Connection));
+    const connection = { executeAll, query: async (sql: string) => server.select(sql) } as unknown as Connection;
+    return this.#retried(options, () => body(connection, () => {}));
   }
 
   /** Nothing isolates transactions here: the gate must not let one begin while another waits in `run`. */
