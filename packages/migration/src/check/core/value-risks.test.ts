@@ -281,6 +281,17 @@ test("each family has its own idea of valid JSON", () => {
   expect([codes(column), codes(column, false, true)]).toEqual([[], [26135]]);
 });
 
+test.each([
+  ["u TEXT, UNIQUE KEY u (u(1000)) USING HASH", [26135]],
+  ["u TEXT, UNIQUE (u(1000))", [26135]],
+  ["u TEXT, UNIQUE (u(700))", []],
+  ["u TEXT CHARSET latin1, UNIQUE KEY u (u(4000)) USING HASH", []],
+  ["u TEXT COLLATE utf8mb4_bin, UNIQUE KEY u (u) USING HASH", []],
+])("from MariaDB to MySQL, %s raises %j", (columns, expected) => {
+  const table = parseCreateTable(`CREATE TABLE t (${columns}) CHARSET=utf8mb4 COLLATE=utf8mb4_bin`, { flavor: "mariadb", schema: "d" });
+  expect(valueRisks(table, null, false, true).map(({ code }) => code)).toEqual(expected);
+});
+
 test("series of MariaDB take other Unix times in a default", () => {
   const table = parseCreateTable("CREATE TABLE t (d DATETIME DEFAULT from_unixtime(0))", { flavor: "mariadb", schema: "d" });
   const server = (serverVersion: string) => ({ flavor: "mariadb", serverVersion, isTiDB: false }) as const;

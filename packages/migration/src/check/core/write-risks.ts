@@ -1,6 +1,15 @@
 /** Parts of a definition that arrive as they are, but may treat the application's own writes differently after it switches over. */
 import type { CodedError } from "@skein/base";
-import { type ColumnDefinition, findColumn, isTextOrBytesType, isUnique, quoteTable, type TableDefinition, typeFacts } from "@skein/mysql";
+import {
+  type ColumnDefinition,
+  comparedParts,
+  findColumn,
+  isTextOrBytesType,
+  isUnique,
+  quoteTable,
+  type TableDefinition,
+  typeFacts,
+} from "@skein/mysql";
 import { dmErrors } from "../../errors.ts";
 import { jsonCheckedColumn } from "../../target/core/shown-table.ts";
 import { computed, dependsOnServer, isExpression, losesPadding, mentions, quotedText } from "./dependencies.ts";
@@ -38,9 +47,12 @@ export function writeRisks(source: TableDefinition, target: TableDefinition): Co
   });
   for (const { name, expression, enforced } of source.checks)
     if (enforced && differs(expression)) parts.push(`check ${name} may accept other rows`);
-  for (const { name, parts: keyParts } of source.indexes.filter(isUnique))
-    if (keyParts.some(({ column }) => losesPadding(column ?? "", source, target)))
-      parts.push(`key ${name} no longer ignores trailing spaces`);
+  for (const key of source.indexes.filter(isUnique)) {
+    if (key.parts.some(({ column }) => losesPadding(column ?? "", source, target)))
+      parts.push(`key ${key.name} no longer ignores trailing spaces`);
+    if (comparedParts(key, source).some(({ prefixLength }, at) => prefixLength !== key.parts[at]?.prefixLength))
+      parts.push(`key ${key.name} compares only its prefix, while MariaDB's hash takes more`);
+  }
   return parts.length === 0 ? [] : [dmErrors.writesMayDiffer([quoteTable(source.schema, source.name), parts.join("; ")])];
 }
 

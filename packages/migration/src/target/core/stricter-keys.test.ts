@@ -46,3 +46,12 @@ test("MariaDB's collation with the name of MySQL's is another one", () => {
   const both = table("k VARCHAR(9) COLLATE utf8mb4_0900_ai_ci PRIMARY KEY", "mysql");
   expect(hasStricterKey(both, both, { source: "mysql", target: "mariadb" })).toBe(true);
 });
+
+test.each([
+  ["k TEXT, UNIQUE (k(10)) USING HASH", "mysql", true],
+  ["k TEXT, UNIQUE (k(10)) USING HASH", "mariadb", false],
+  ["k TEXT CHARSET latin1, UNIQUE (k(10)) USING HASH", "mysql", false],
+  ["k TEXT, UNIQUE (k(10))", "mysql", false],
+] as const)("MariaDB's (%s) becomes stricter in %s: %s", (columns, dialect, expected) => {
+  expect(getsStricterKey(table(columns), { source: "mariadb", target: dialect })).toBe(expected);
+});

@@ -5,6 +5,7 @@
 
 import {
   type ColumnType,
+  comparedParts,
   type DdlDialect,
   type IndexDefinition,
   isNoPad,
@@ -46,13 +47,16 @@ export function hasStricterKey(source: TableDefinition, target: TableDefinition,
   /** Ids that the target generates itself never collide. */
   const isOwnNumber = ({ column }: Part) =>
     column !== null && !own.has(column.toLowerCase()) && there.get(column.toLowerCase())?.autoIncrement === true;
-  const keys = source.indexes.filter(isUnique);
-  return target.indexes.filter(isUnique).some(({ parts }) => {
-    return (
+  const keys = uniqueKeys(source, servers.source);
+  return uniqueKeys(target, servers.target).some(
+    (parts) =>
       !parts.some(isOwnNumber) &&
-      !keys.some((key) => key.parts.every((part) => parts.some((one) => tellsApart(part, one) && isComputedAlike(one))))
-    );
-  });
+      !keys.some((key) => key.every((part) => parts.some((one) => tellsApart(part, one) && isComputedAlike(one)))),
+  );
+}
+
+function uniqueKeys(table: TableDefinition, dialect: DdlDialect): (readonly Part[])[] {
+  return table.indexes.filter(isUnique).map((index) => (dialect === "mariadb" ? comparedParts(index, table) : index.parts));
 }
 
 /** For a table that is yet to be created from the source's definition. `known`: the target's collations, if it lists them. */

@@ -1,6 +1,6 @@
 /** MariaDB takes keys of any length: it keeps a hidden hash for a unique one, and a prefix for others. MySQL needs both spelled out. */
 import { quoteIdentifier } from "../../core/quote.ts";
-import type { ColumnDefinition, IndexPart, TableDefinition } from "../../core/table.ts";
+import type { ColumnDefinition, IndexDefinition, IndexPart, TableDefinition } from "../../core/table.ts";
 import { isTextOrBytesType, typeFacts } from "../../core/type-facts.ts";
 import type { IndexSpec } from "./ast.ts";
 import { charsetBytesMax, isNoPad } from "./collations.ts";
@@ -25,6 +25,18 @@ export function withShortParts(index: IndexSpec, { columns, indexes }: TableDefi
   const made = indexes.findLast((other) => other.kind === "unique" && columnsOf(other) === columnsOf(index));
   const name = index.name ?? (index.kind === "unique" ? (made?.name ?? index.parts[0]?.column) : null);
   return { ...rest, parts, ...(name == null ? {} : { name }) };
+}
+
+/** The parts of a key of MariaDB as it compares them: its hash takes as many characters as a prefix may have bytes. */
+export function comparedParts({ kind, using, parts }: IndexDefinition, { columns, engine }: TableDefinition): readonly IndexPart[] {
+  if (kind !== "unique" || /^(?:memory|heap)$/i.test(engine ?? "")) return parts;
+  const keyed = parts.map(({ column }) => findColumn(columns, column ?? ""));
+  const bytes = keyed.reduce((sum, column, at) => sum + (column === undefined ? 0 : keyBytes(column, parts[at]?.prefixLength)), 0);
+  if (using !== "hash" && bytes <= keyPartBytesMax) return parts;
+  return parts.map((part, at) => {
+    const column = keyed[at];
+    return column === undefined || part.prefixLength === undefined ? part : { ...part, prefixLength: keyBytes(column, part.prefixLength) };
+  });
 }
 
 const hashed = /^\(?unhex\(sha2\((?:weight_string\()?(?:rtrim\()?(?:left\()?`((?:[^`]|``)+)`(?:,(\d+)\))?\)*,256\)+$/;
