@@ -3,7 +3,7 @@ import { mkdtempDisposable } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { currentPosition, openConnection } from "@skein/mysql";
 import { type DatabaseServer, startMariadb } from "@skein/servers";
-import { afterAll, beforeAll, expect, test } from "vitest";
+import { expect, test } from "vitest";
 import { loadCopyState } from "../copy/copy-store.ts";
 import { createCopyUnit } from "../copy/copy-unit.ts";
 import { createDumpUnit } from "../copy/dump/dump-unit.ts";
@@ -13,18 +13,10 @@ import { listWarnings } from "../target/row-warning-store.ts";
 import { testSubtask } from "../testing/subtask.ts";
 import { twoRows } from "./testing/corner-histories.ts";
 import { catchUp, copyWith, doubtsOf, dumpAndLoad, prepare, warningsOf } from "./testing/history.ts";
-import { startLeanServers } from "./testing/lean-servers.ts";
+import { mariadb, mysql, mysql8, other, useLeanServers } from "./testing/lean-servers.ts";
 import { expectEqual, never, world } from "./testing/running-unit.ts";
 
-const servers = new AsyncDisposableStack();
-let mariadb: DatabaseServer;
-let other: DatabaseServer;
-let mysql: DatabaseServer;
-let mysql8: DatabaseServer;
-beforeAll(async () => {
-  ({ mariadb, other, mysql, mysql8 } = await startLeanServers(servers, "mariadb", "other", "mysql", "mysql8"));
-});
-afterAll(() => servers.disposeAsync());
+useLeanServers("mariadb", "other", "mysql", "mysql8");
 
 test.each([
   ["copy", "UPDATE dm_meta.task_copy_table SET state = 'copying' WHERE cp_table = 't'"],

@@ -4,8 +4,8 @@ import { mkdtempDisposable } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { type Logger, silentLogger } from "@skein/base";
 import { currentPosition, openConnection } from "@skein/mysql";
-import { type DatabaseServer, openSql } from "@skein/servers";
-import { afterAll, beforeAll, describe, expect, test, vi } from "vitest";
+import { openSql } from "@skein/servers";
+import { describe, expect, test, vi } from "vitest";
 import { checkTask } from "../check/check-task.ts";
 import type { SubtaskConfig } from "../config/subtask-config.ts";
 import { loadCopyState } from "../copy/copy-store.ts";
@@ -14,18 +14,10 @@ import { endpointOf } from "../endpoint.ts";
 import { testSubtask } from "../testing/subtask.ts";
 import { betweenFamilies, child, parent, toMysql, twoRows, withinMariadb, withSubpartitions } from "./testing/corner-histories.ts";
 import { catchUp, check, doubtsOf, dumpAndLoad, prepare, warningsOf } from "./testing/history.ts";
-import { startLeanServers } from "./testing/lean-servers.ts";
+import { mariadb, mysql, mysql8, other, useLeanServers } from "./testing/lean-servers.ts";
 import { contents, expectEqual, expectSameStructures, never, start, world } from "./testing/running-unit.ts";
 
-const servers = new AsyncDisposableStack();
-let mariadb: DatabaseServer;
-let other: DatabaseServer;
-let mysql: DatabaseServer;
-let mysql8: DatabaseServer;
-beforeAll(async () => {
-  ({ mariadb, other, mysql, mysql8 } = await startLeanServers(servers, "mariadb", "other", "mysql", "mysql8"));
-});
-afterAll(() => servers.disposeAsync());
+useLeanServers("mariadb", "other", "mysql", "mysql8");
 
 test.each(Object.entries(withinMariadb))("%s", (_name, history) => check(mariadb, other, history));
 test.each(Object.entries(toMysql))("to MySQL: %s", (_name, history) => check(mariadb, mysql, history));

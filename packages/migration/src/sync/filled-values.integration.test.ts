@@ -1,16 +1,9 @@
 /** Counters, sequences and defaults, which the target continues or fills in by itself. */
-import { type DatabaseServer } from "@skein/servers";
-import { afterAll, beforeAll, expect, test } from "vitest";
+import { expect, test } from "vitest";
 import { catchUp, doubtsOf, prepare } from "./testing/history.ts";
-import { startLeanServers } from "./testing/lean-servers.ts";
+import { mariadb, other, useLeanServers } from "./testing/lean-servers.ts";
 
-const servers = new AsyncDisposableStack();
-let mariadb: DatabaseServer;
-let other: DatabaseServer;
-beforeAll(async () => {
-  ({ mariadb, other } = await startLeanServers(servers, "mariadb", "other"));
-});
-afterAll(() => servers.disposeAsync());
+useLeanServers("mariadb", "other");
 
 test("a short-lived row raises its counter in a batch that also writes to Aria", async () => {
   const copied = "CREATE TABLE log (v INT) ENGINE Aria; CREATE TABLE t (id INT AUTO_INCREMENT PRIMARY KEY)";

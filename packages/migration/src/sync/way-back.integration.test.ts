@@ -1,18 +1,10 @@
 /** Replication from the new server to the old one after a cutover. */
-import { type DatabaseServer } from "@skein/servers";
-import { afterAll, beforeAll, expect, test } from "vitest";
+import { expect, test } from "vitest";
 import { subtaskFromToml, subtaskToToml } from "../config/stored.ts";
 import { catchUp, copyWith, doubtsOf, prepare } from "./testing/history.ts";
-import { startLeanServers } from "./testing/lean-servers.ts";
+import { mariadb, mysql, other, useLeanServers } from "./testing/lean-servers.ts";
 
-const servers = new AsyncDisposableStack();
-let mariadb: DatabaseServer;
-let other: DatabaseServer;
-let mysql: DatabaseServer;
-beforeAll(async () => {
-  ({ mariadb, other, mysql } = await startLeanServers(servers, "mariadb", "other", "mysql"));
-});
-afterAll(() => servers.disposeAsync());
+useLeanServers("mariadb", "other", "mysql");
 
 test("a table that is versioned only in the target takes MySQL's ALTER, as on the way back", async () => {
   const copied = "CREATE TABLE t (id INT PRIMARY KEY)";

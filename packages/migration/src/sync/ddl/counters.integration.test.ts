@@ -1,20 +1,11 @@
 /** The target's AUTO_INCREMENT counter does not issue an id that the source has used. */
-import { type DatabaseServer } from "@skein/servers";
-import { afterAll, beforeAll, describe, expect, onTestFinished, test } from "vitest";
+import { describe, expect, onTestFinished, test } from "vitest";
 import { expectSources } from "../../shard/task-locks.ts";
 import { catchUp, check, prepare } from "../testing/history.ts";
-import { startLeanServers } from "../testing/lean-servers.ts";
+import { mariadb, mysql, mysql8, other, useLeanServers } from "../testing/lean-servers.ts";
 import { expectEqual, never, start, synced, world } from "../testing/running-unit.ts";
 
-const servers = new AsyncDisposableStack();
-let mariadb: DatabaseServer;
-let other: DatabaseServer;
-let mysql: DatabaseServer;
-let mysql8: DatabaseServer;
-beforeAll(async () => {
-  ({ mariadb, other, mysql, mysql8 } = await startLeanServers(servers, "mariadb", "other", "mysql", "mysql8"));
-});
-afterAll(() => servers.disposeAsync());
+useLeanServers("mariadb", "other", "mysql", "mysql8");
 
 test.each(["mariadb", "mysql"])("a short-lived row advances the counter in %s", async (family) => {
   const target = family === "mysql" ? mysql : other;

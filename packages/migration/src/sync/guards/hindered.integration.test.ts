@@ -1,19 +1,12 @@
 /** Automatic comparisons when a table cannot be read, a server refuses them, or no master answers. */
 import { unlessAborted, type World } from "@skein/base";
-import type { DatabaseServer } from "@skein/servers";
-import { afterAll, beforeAll, expect, test } from "vitest";
+import { expect, test } from "vitest";
 import { testSubtask } from "../../testing/subtask.ts";
 import { comparingRows, prepare, warningsOf } from "../testing/history.ts";
-import { startLeanServers } from "../testing/lean-servers.ts";
+import { mariadb, other, useLeanServers } from "../testing/lean-servers.ts";
 import { comparedWarnings, start, synced, world } from "../testing/running-unit.ts";
 
-const servers = new AsyncDisposableStack();
-let mariadb: DatabaseServer;
-let other: DatabaseServer;
-beforeAll(async () => {
-  ({ mariadb, other } = await startLeanServers(servers, "mariadb", "other"));
-});
-afterAll(() => servers.disposeAsync());
+useLeanServers("mariadb", "other");
 
 test("a MERGE table that has lost its part does not keep the other tables from being compared", async () => {
   const config = await prepare(mariadb, other, {

@@ -1,18 +1,12 @@
 /** Sequences whose progress MariaDB does not log. */
 import type { DatabaseServer } from "@skein/servers";
-import { afterAll, beforeAll, expect, test, vi } from "vitest";
+import { expect, test, vi } from "vitest";
 import type { SubtaskConfig } from "../../config/subtask-config.ts";
 import { comparingRows, prepare } from "../testing/history.ts";
-import { startLeanServers } from "../testing/lean-servers.ts";
+import { mariadb, other, useLeanServers } from "../testing/lean-servers.ts";
 import { comparedWarnings, start, synced } from "../testing/running-unit.ts";
 
-const servers = new AsyncDisposableStack();
-let mariadb: DatabaseServer;
-let other: DatabaseServer;
-beforeAll(async () => {
-  ({ mariadb, other } = await startLeanServers(servers, "mariadb", "other"));
-});
-afterAll(() => servers.disposeAsync());
+useLeanServers("mariadb", "other");
 
 const stateIn = (server: DatabaseServer) => server.sql("SELECT * FROM d.s");
 const table = "CREATE TABLE t (id INT DEFAULT NEXTVAL(s), v INT, KEY (id))";

@@ -1,20 +1,12 @@
 /** Foreign keys whose parents or cascades the target does not get as the source had them. */
 import { type DatabaseServer, startMariadb, startMysql } from "@skein/servers";
-import { afterAll, beforeAll, expect, test } from "vitest";
+import { expect, test } from "vitest";
 import type { SubtaskConfig } from "../../config/subtask-config.ts";
 import { catchUp, doubtsOf, prepare, warningsOf } from "../testing/history.ts";
-import { startLeanServers } from "../testing/lean-servers.ts";
+import { mariadb, mysql, mysql8, other, useLeanServers } from "../testing/lean-servers.ts";
 import { expectEqual, world } from "../testing/running-unit.ts";
 
-const servers = new AsyncDisposableStack();
-let mariadb: DatabaseServer;
-let other: DatabaseServer;
-let mysql: DatabaseServer;
-let mysql8: DatabaseServer;
-beforeAll(async () => {
-  ({ mariadb, other, mysql, mysql8 } = await startLeanServers(servers, "mariadb", "other", "mysql", "mysql8"));
-});
-afterAll(() => servers.disposeAsync());
+useLeanServers("mariadb", "other", "mysql", "mysql8");
 
 test("repeats the cascades that a promoted replica got from an older primary, between those that it logs", async () => {
   await using replica = await startMysql(world, { settings: { "gtid-mode": "OFF_PERMISSIVE" } });

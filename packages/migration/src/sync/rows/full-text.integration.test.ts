@@ -1,22 +1,13 @@
 /** Full-text indexes of the target, which no comparison of rows reads. */
 import { nodeWorld } from "@skein/base";
-import { type DatabaseServer } from "@skein/servers";
-import { afterAll, beforeAll, expect, test } from "vitest";
+import { expect, test } from "vitest";
 import { createCopyUnit } from "../../copy/copy-unit.ts";
 import { testSubtask } from "../../testing/subtask.ts";
 import { catchUp, copyWith, doubtsOf, dumpAndLoad, prepare } from "../testing/history.ts";
-import { startLeanServers } from "../testing/lean-servers.ts";
+import { mariadb, mysql, mysql8, other, useLeanServers } from "../testing/lean-servers.ts";
 import { never, start, synced } from "../testing/running-unit.ts";
 
-const servers = new AsyncDisposableStack();
-let mariadb: DatabaseServer;
-let other: DatabaseServer;
-let mysql: DatabaseServer;
-let mysql8: DatabaseServer;
-beforeAll(async () => {
-  ({ mariadb, other, mysql, mysql8 } = await startLeanServers(servers, "mariadb", "other", "mysql", "mysql8"));
-});
-afterAll(() => servers.disposeAsync());
+useLeanServers("mariadb", "other", "mysql", "mysql8");
 
 const searched =
   "CREATE TABLE t (id INT PRIMARY KEY, body TEXT, FULLTEXT (body)); INSERT t VALUES (1, 'apple'), (2, 'apple'), (3, 'apple')";

@@ -1,24 +1,16 @@
 /** Values that outgrow a server's packets, and documents whose text does not tell all of them. */
 import { mkdtempDisposable } from "node:fs/promises";
 import { tmpdir } from "node:os";
-import { type DatabaseServer } from "@skein/servers";
-import { afterAll, beforeAll, describe, expect, test } from "vitest";
+import type { DatabaseServer } from "@skein/servers";
+import { describe, expect, test } from "vitest";
 import { compareServers } from "../../compare/compare-servers.ts";
 import type { SubtaskConfig } from "../../config/subtask-config.ts";
 import { createDumpUnit } from "../../copy/dump/dump-unit.ts";
 import { catchUp, check, copyWith, dumpAndLoad, prepare } from "../testing/history.ts";
-import { startLeanServers } from "../testing/lean-servers.ts";
+import { mariadb, mysql, mysql8, other, useLeanServers } from "../testing/lean-servers.ts";
 import { contents, expectEqual, never, world } from "../testing/running-unit.ts";
 
-const servers = new AsyncDisposableStack();
-let mariadb: DatabaseServer;
-let other: DatabaseServer;
-let mysql: DatabaseServer;
-let mysql8: DatabaseServer;
-beforeAll(async () => {
-  ({ mariadb, other, mysql, mysql8 } = await startLeanServers(servers, "mariadb", "other", "mysql", "mysql8"));
-});
-afterAll(() => servers.disposeAsync());
+useLeanServers("mariadb", "other", "mysql", "mysql8");
 
 /** Catches up while the target's packets have 1 MiB. */
 async function withSmallPackets(target: DatabaseServer, config: SubtaskConfig): Promise<void> {

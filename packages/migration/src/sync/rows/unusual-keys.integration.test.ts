@@ -1,25 +1,17 @@
 /** Tables with long, computed or stricter keys, or without any. */
 import { openConnection } from "@skein/mysql";
-import { type DatabaseServer, openSql } from "@skein/servers";
-import { afterAll, beforeAll, describe, expect, test } from "vitest";
+import { openSql } from "@skein/servers";
+import { describe, expect, test } from "vitest";
 import { loadCopyState } from "../../copy/copy-store.ts";
 import { createCopyUnit } from "../../copy/copy-unit.ts";
 import { endpointOf } from "../../endpoint.ts";
 import { testSubtask } from "../../testing/subtask.ts";
 import { twoRows } from "../testing/corner-histories.ts";
 import { catchUp, check, doubtsOf, prepare, warningsOf } from "../testing/history.ts";
-import { startLeanServers } from "../testing/lean-servers.ts";
+import { mariadb, mysql, mysql8, other, useLeanServers } from "../testing/lean-servers.ts";
 import { expectEqual, never, world } from "../testing/running-unit.ts";
 
-const servers = new AsyncDisposableStack();
-let mariadb: DatabaseServer;
-let other: DatabaseServer;
-let mysql: DatabaseServer;
-let mysql8: DatabaseServer;
-beforeAll(async () => {
-  ({ mariadb, other, mysql, mysql8 } = await startLeanServers(servers, "mariadb", "other", "mysql", "mysql8"));
-});
-afterAll(() => servers.disposeAsync());
+useLeanServers("mariadb", "other", "mysql", "mysql8");
 const targetNamed = (name: string) => ({ mariadb: other, mysql, mysql8 })[name] ?? expect.unreachable();
 
 test("from MySQL: a hidden generated key is migrated", async () => {

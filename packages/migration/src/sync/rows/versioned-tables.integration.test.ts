@@ -1,16 +1,9 @@
 /** MariaDB's system-versioned tables, whose rows carry the time at which each server wrote them. */
-import type { DatabaseServer } from "@skein/servers";
-import { afterAll, beforeAll, expect, test } from "vitest";
+import { expect, test } from "vitest";
 import { catchUp, check, doubtsOf, prepare } from "../testing/history.ts";
-import { startLeanServers } from "../testing/lean-servers.ts";
+import { mariadb, other, useLeanServers } from "../testing/lean-servers.ts";
 
-const servers = new AsyncDisposableStack();
-let mariadb: DatabaseServer;
-let other: DatabaseServer;
-beforeAll(async () => {
-  ({ mariadb, other } = await startLeanServers(servers, "mariadb", "other"));
-});
-afterAll(() => servers.disposeAsync());
+useLeanServers("mariadb", "other");
 
 test("a versioned row without a key is found after a cascade has changed it", async () => {
   await check(mariadb, other, {

@@ -1,17 +1,10 @@
 /** Tables whose structure in the source is not the one that the binlog accounts for. */
-import { type DatabaseServer } from "@skein/servers";
-import { afterAll, beforeAll, expect, test } from "vitest";
+import { expect, test } from "vitest";
 import { catchUp, doubtsOf, prepare } from "../testing/history.ts";
-import { startLeanServers } from "../testing/lean-servers.ts";
+import { mariadb, other, useLeanServers } from "../testing/lean-servers.ts";
 import { start, synced } from "../testing/running-unit.ts";
 
-const servers = new AsyncDisposableStack();
-let mariadb: DatabaseServer;
-let other: DatabaseServer;
-beforeAll(async () => {
-  ({ mariadb, other } = await startLeanServers(servers, "mariadb", "other"));
-});
-afterAll(() => servers.disposeAsync());
+useLeanServers("mariadb", "other");
 
 const columns = "id INT PRIMARY KEY, e ENUM('a', 'b'), x INT, y INT, s TEXT CHARSET latin1";
 const reordering = "MODIFY e ENUM('new', 'a', 'b'), MODIFY y INT AFTER e";

@@ -1,18 +1,10 @@
 /** Rows that a filter, a skip or a change of the task has left in the target and not in the source. */
-import { type DatabaseServer } from "@skein/servers";
-import { afterAll, beforeAll, expect, test } from "vitest";
+import { expect, test } from "vitest";
 import { catchUp, prepare } from "../../testing/history.ts";
-import { startLeanServers } from "../../testing/lean-servers.ts";
+import { mariadb, mysql, other, useLeanServers } from "../../testing/lean-servers.ts";
 import { comparedWarnings, start, synced } from "../../testing/running-unit.ts";
 
-const servers = new AsyncDisposableStack();
-let mariadb: DatabaseServer;
-let other: DatabaseServer;
-let mysql: DatabaseServer;
-beforeAll(async () => {
-  ({ mariadb, other, mysql } = await startLeanServers(servers, "mariadb", "other", "mysql"));
-});
-afterAll(() => servers.disposeAsync());
+useLeanServers("mariadb", "other", "mysql");
 
 const ruleFor = (events: string[], action: "Ignore" | "Error") => ({
   schemaPattern: "d",
