@@ -43,6 +43,9 @@ test("a warning about rows outlasts a pause, until a repair leaves all tables eq
     await dmctl("pause-task t");
     await dmctl("resume-task t");
     await shows("query-status t", '"synced": true');
+    // The automatic comparison finds the row too, and a warning that comes during a repair stays.
+    await shows("query-status t", `rows of \`store\`.\`${name}\` differ`);
+    await expect.poll(() => dmctl("query-status t --why"), { timeout: 60_000 }).not.toContain("not compared yet");
   };
   await createOverRow("one");
   expect(await dmctl("validation repair t")).not.toContain("Cleared");
@@ -51,7 +54,9 @@ test("a warning about rows outlasts a pause, until a repair leaves all tables eq
   expect(await dmctl("cutover t --dry-run")).toMatch(/Warning 36156 of source .*`one` already had rows/);
   expect(await repair(" --all-rows")).toContain("Cleared warning 36156: `store`.`one`");
   await createOverRow("two");
-  expect(await dmctl("validation clear-warnings t")).toMatch(/^Cleared warning 36156: `store`.`two`.*\nexit 0$/);
+  expect(await dmctl("validation clear-warnings t")).toMatch(
+    /^Cleared warning 36156: `store`.`two`.*\nCleared warning 36174: rows of `store`.`two`.*\nexit 0$/,
+  );
   await expect.poll(status, { timeout: 60_000 }).not.toContain("36156");
   await source.sql("DROP TABLE shop.one, shop.two");
   await expect.poll(() => target.sql("SHOW TABLES FROM store"), { timeout: 60_000 }).toHaveLength(3);
