@@ -241,3 +241,13 @@ test("a duplicate is not blamed on the stricter key of another table", async () 
   const failure = catchUp({ ...config, syncer: { ...config.syncer, workerCount: 1 } });
   await expect(failure).rejects.toThrow("a unique key of `d`.`also` in the target");
 });
+
+test.each(["utf16", "utf32", "ucs2"])("a long unique key of a %s table works in MySQL", async (charset) => {
+  const table = (name: string) =>
+    `CREATE TABLE ${name} (id INT PRIMARY KEY, a TEXT, UNIQUE (a)) CHARSET ${charset}; INSERT ${name} VALUES (1, 'x')`;
+  await check(mariadb, mysql8, { copied: table("t"), logged: table("u") });
+  for (const name of ["t", "u"]) {
+    await mysql8.sql(`INSERT d.${name} VALUES (2, 'y')`);
+    await expect(mysql8.sql(`INSERT d.${name} VALUES (3, 'x')`)).rejects.toMatchObject({ errno: 1062 });
+  }
+});

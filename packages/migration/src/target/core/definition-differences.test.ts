@@ -17,6 +17,10 @@ test.each([
   ["(a text DEFAULT 'x', b date DEFAULT curdate())", "(a text DEFAULT (_utf8mb4'x'), b date DEFAULT (curdate()))"],
   ["(a longtext COLLATE utf8mb4_bin DEFAULT NULL CHECK (json_valid(`a`)))", "(a json DEFAULT NULL)"],
   ["(a char(1) COLLATE utf8mb4_uca1400_ai_ci NOT NULL)", "(a char(1) COLLATE utf8mb4_0900_ai_ci NOT NULL)"],
+  [
+    "(a text NOT NULL, UNIQUE KEY a (a) USING HASH)",
+    "(a text NOT NULL, UNIQUE KEY a ((unhex(convert(sha2(weight_string(rtrim(`a`)),256) using ascii)))))",
+  ],
   ["(a text NOT NULL, UNIQUE KEY a (a) USING HASH)", "(a text NOT NULL, UNIQUE KEY a ((unhex(sha2(weight_string(rtrim(`a`)),256)))))"],
   ["(a int CHECK (`a` > -1 and `a` < 9 and `a`))", "(a int, CONSTRAINT c CHECK ((((`a` > -(1)) and (`a` < 9)) and (0 <> `a`))))"],
   ["(s text NOT NULL, g text AS (lcase(concat(`s`,'é'))))", "(s text NOT NULL, g text AS (lower(concat(`s`,_utf8mb4'é'))))"],

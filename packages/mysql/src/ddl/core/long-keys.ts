@@ -39,7 +39,9 @@ export function comparedParts({ kind, using, parts }: IndexDefinition, { columns
   });
 }
 
-const hashed = /^\(?unhex\(sha2\((?:weight_string\()?(?:rtrim\()?(?:left\()?`((?:[^`]|``)+)`(?:,(\d+)\))?\)*,256\)+$/;
+/** Targets may hold keys without the conversion. */
+const hashed =
+  /^\(?unhex\((?:convert\()?sha2\((?:weight_string\()?(?:rtrim\()?(?:left\()?`((?:[^`]|``)+)`(?:,(\d+)\))?\)*,256\)(?: using ascii)?\)+$/;
 
 /** The part that a hash of `withShortParts` stands for. Any other stays as it is. */
 export function unhashedPart(part: IndexPart): IndexPart {
@@ -65,5 +67,6 @@ function longestPrefix({ type: { name, charset } }: ColumnDefinition): number {
 function hashOf({ name, type: { collation } }: ColumnDefinition, { prefixLength }: IndexPart): IndexPart {
   const value = prefixLength === undefined ? quoteIdentifier(name) : `left(${quoteIdentifier(name)},${prefixLength})`;
   const compared = typeof collation !== "string" ? value : `weight_string(${isNoPad(collation) ? value : `rtrim(${value})`})`;
-  return { column: null, expression: `unhex(sha2(${compared},256))` };
+  // SHA2 answers in the table's charset, and UNHEX cannot read a wide one such as utf16.
+  return { column: null, expression: `unhex(convert(sha2(${compared},256) using ascii))` };
 }
