@@ -14,6 +14,7 @@ export type CommitStage = (session: SimulatedSession) => Promise<void>;
 export async function serveTarget(world: World, server: MemoryServer, atCommit: CommitStage): Promise<void> {
   const sessions = new Map<number, SimulatedSession>();
   const commits = new Map<SimulatedSession, Promise<void>>();
+  let kills = 0;
 
   const create = (_sql: string, quoted = "", key = "") => {
     const name = quoted.replaceAll("`", "");
@@ -22,6 +23,7 @@ export async function serveTarget(world: World, server: MemoryServer, atCommit: 
   };
   /** A COMMIT that has begun goes on, and its session is listed until then. */
   const kill = (_sql: string, id = "") => {
+    kills++;
     const session = sessions.get(Number(id));
     if (session === undefined) throw new MysqlServerError(1094, "HY000", `Unknown thread id: ${id}`);
     session.reset();
@@ -68,6 +70,7 @@ export async function serveTarget(world: World, server: MemoryServer, atCommit: 
         [/^COMMIT$/, commit],
         [/^KILL (\d+)$/, kill],
         [/^SHOW PROCESSLIST$/, () => ({ rows: [...sessions.keys()].map((id) => [id, "root"]) })],
+        [/^SHOW GLOBAL STATUS LIKE 'Com_kill'$/, () => ({ rows: [["Com_kill", kills]] })],
         [/^SHOW GLOBAL VARIABLES WHERE /, () => ({ rows: [] })],
         [/^SELECT CONNECTION_ID\(\)/, () => ({ rows: [[session.id, "root"]] })],
         [/^SELECT 1 FROM information_schema.SCHEMATA/, () => ({ rows: [[1]] })],
