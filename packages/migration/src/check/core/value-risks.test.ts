@@ -287,6 +287,10 @@ test.each([
   ["u TEXT, UNIQUE (u(700))", []],
   ["u TEXT CHARSET latin1, UNIQUE KEY u (u(4000)) USING HASH", []],
   ["u TEXT COLLATE utf8mb4_bin, UNIQUE KEY u (u) USING HASH", []],
+  ["u LONGTEXT, UNIQUE KEY u (u) USING HASH", [26135]],
+  ["n INT, u MEDIUMTEXT, UNIQUE KEY u (n, u) USING HASH", [26135]],
+  ["u LONGTEXT, UNIQUE (u(700))", []],
+  ["u LONGBLOB, UNIQUE KEY u (u) USING HASH", []],
 ])("from MariaDB to MySQL, %s raises %j", (columns, expected) => {
   const table = parseCreateTable(`CREATE TABLE t (${columns}) CHARSET=utf8mb4 COLLATE=utf8mb4_bin`, { flavor: "mariadb", schema: "d" });
   expect(valueRisks(table, null, false, true).map(({ code }) => code)).toEqual(expected);

@@ -4,6 +4,7 @@ import {
   type ColumnDefinition,
   comparedParts,
   findColumn,
+  type IndexPart,
   isTextOrBytesType,
   isUnique,
   quoteTable,
@@ -52,8 +53,16 @@ export function writeRisks(source: TableDefinition, target: TableDefinition): Co
       parts.push(`key ${key.name} no longer ignores trailing spaces`);
     if (comparedParts(key, source).some(({ prefixLength }, at) => prefixLength !== key.parts[at]?.prefixLength))
       parts.push(`key ${key.name} compares only its prefix, while MariaDB's hash takes more`);
+    if (key.parts.some((part) => mayOutgrowPacket(part, source)))
+      parts.push(`key ${key.name} fails for text of a few megabytes, unless max_allowed_packet is raised`);
   }
   return parts.length === 0 ? [] : [dmErrors.writesMayDiffer([quoteTable(source.schema, source.name), parts.join("; ")])];
+}
+
+/** MySQL's stand-in for MariaDB's hash builds the text's sort key, which is up to some tens of times as long and must fit into a packet. */
+function mayOutgrowPacket({ column, prefixLength }: IndexPart, { columns }: TableDefinition): boolean {
+  const name = findColumn(columns, column ?? "")?.type.name;
+  return prefixLength === undefined && (name === "mediumtext" || name === "longtext");
 }
 
 /** MySQL rounds the fractional seconds that the column does not hold, and MariaDB truncates them. */
