@@ -144,9 +144,19 @@ public final class Client {
   }
 
   // ── raw ───────────────────────────────────────────────────────────────────────────────────────────────────────────────
+  /** The defaults, 200 ms for a call and 2 s with its retries, would test the machine's speed: a busy one needs more for 1 MiB. */
+  private static TiConfiguration rawConfig(String endpoints) {
+    TiConfiguration config = TiConfiguration.createRawDefault(endpoints).setTimeout(10_000);
+    config.setRawKVReadTimeoutInMS(20_000);
+    config.setRawKVWriteTimeoutInMS(20_000);
+    config.setRawKVBatchReadTimeoutInMS(20_000);
+    config.setRawKVBatchWriteTimeoutInMS(20_000);
+    return config;
+  }
+
   private static void raw(String endpoints) throws Exception {
-    RawKVClient client = TiSession.create(TiConfiguration.createRawDefault(endpoints)).createRawClient();
-    TiConfiguration atomicConfig = TiConfiguration.createRawDefault(endpoints);
+    RawKVClient client = TiSession.create(rawConfig(endpoints)).createRawClient();
+    TiConfiguration atomicConfig = rawConfig(endpoints);
     atomicConfig.setEnableAtomicForCAS(true);
     RawKVClient atomic = TiSession.create(atomicConfig).createRawClient();
     String p = prefix("raw-java");
