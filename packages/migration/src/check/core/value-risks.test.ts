@@ -290,6 +290,10 @@ test.each([
   ["u LONGTEXT, UNIQUE KEY u (u) USING HASH", [26135]],
   ["n INT, u MEDIUMTEXT, UNIQUE KEY u (n, u) USING HASH", [26135]],
   ["u LONGTEXT, UNIQUE (u(700))", []],
+  ["u TEXT CHARSET big5, UNIQUE KEY u (u) USING HASH", [26135]],
+  ["u TEXT CHARSET tis620, UNIQUE KEY u (u) USING HASH", [26135]],
+  ["u TEXT COLLATE big5_bin, UNIQUE KEY u (u) USING HASH", []],
+  ["u VARCHAR(9) CHARSET big5, UNIQUE (u)", []],
   ["u LONGBLOB, UNIQUE KEY u (u) USING HASH", []],
 ])("from MariaDB to MySQL, %s raises %j", (columns, expected) => {
   const table = parseCreateTable(`CREATE TABLE t (${columns}) CHARSET=utf8mb4 COLLATE=utf8mb4_bin`, { flavor: "mariadb", schema: "d" });

@@ -4,12 +4,15 @@ import {
   type ColumnDefinition,
   comparedParts,
   findColumn,
-  type IndexPart,
+  hasCoarseSortKey,
+  type IndexDefinition,
   isTextOrBytesType,
   isUnique,
   quoteTable,
   type TableDefinition,
   typeFacts,
+  unhashedPart,
+  withShortParts,
 } from "@skein/mysql";
 import { dmErrors } from "../../errors.ts";
 import { jsonCheckedColumn } from "../../target/core/shown-table.ts";
@@ -53,16 +56,21 @@ export function writeRisks(source: TableDefinition, target: TableDefinition): Co
       parts.push(`key ${key.name} no longer ignores trailing spaces`);
     if (comparedParts(key, source).some(({ prefixLength }, at) => prefixLength !== key.parts[at]?.prefixLength))
       parts.push(`key ${key.name} compares only its prefix, while MariaDB's hash takes more`);
-    if (key.parts.some((part) => mayOutgrowPacket(part, source)))
-      parts.push(`key ${key.name} fails for text of a few megabytes, unless max_allowed_packet is raised`);
+    parts.push(...hashLimits(key, source));
   }
   return parts.length === 0 ? [] : [dmErrors.writesMayDiffer([quoteTable(source.schema, source.name), parts.join("; ")])];
 }
 
-/** MySQL's stand-in for MariaDB's hash builds the text's sort key, which is up to some tens of times as long and must fit into a packet. */
-function mayOutgrowPacket({ column, prefixLength }: IndexPart, { columns }: TableDefinition): boolean {
-  const name = findColumn(columns, column ?? "")?.type.name;
-  return prefixLength === undefined && (name === "mediumtext" || name === "longtext");
+/** Where MySQL's stand-in for MariaDB's hash falls short. */
+function hashLimits(key: IndexDefinition, table: TableDefinition): string[] {
+  const hashed = withShortParts(key, table).parts.filter(({ column }) => column === null);
+  return hashed.map(unhashedPart).flatMap(({ column, prefixLength }) => {
+    const type = findColumn(table.columns, column ?? "")?.type;
+    if (hasCoarseSortKey(type?.collation ?? "")) return [`key ${key.name} no longer ignores letter case in ${column}`];
+    // A sort key is up to some tens of times as long as its text, and must fit into a packet.
+    const isLong = prefixLength === undefined && (type?.name === "mediumtext" || type?.name === "longtext");
+    return isLong ? [`key ${key.name} fails if ${column} has a few megabytes, unless max_allowed_packet is raised`] : [];
+  });
 }
 
 /** MySQL rounds the fractional seconds that the column does not hold, and MariaDB truncates them. */

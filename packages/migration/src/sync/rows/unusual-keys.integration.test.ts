@@ -251,3 +251,13 @@ test.each(["utf16", "utf32", "ucs2"])("a long unique key of a %s table works in 
     await expect(mysql8.sql(`INSERT d.${name} VALUES (3, 'x')`)).rejects.toMatchObject({ errno: 1062 });
   }
 });
+
+test.each([
+  ["big5", "X'A4A4'", "X'A4D1'"],
+  ["tis620", "X'E0A1'", "X'A1E0'"],
+])("a long unique key in %s takes texts with one sort key, and still refuses a duplicate", async (charset, one, another) => {
+  const table = (name: string) =>
+    `CREATE TABLE ${name} (id INT PRIMARY KEY, a TEXT, UNIQUE (a)) CHARSET ${charset}; INSERT ${name} VALUES (1, ${one}), (2, ${another})`;
+  await check(mariadb, mysql8, { copied: table("t"), logged: table("u") });
+  for (const name of ["t", "u"]) await expect(mysql8.sql(`INSERT d.${name} VALUES (3, ${one})`)).rejects.toMatchObject({ errno: 1062 });
+});

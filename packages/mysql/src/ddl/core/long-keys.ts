@@ -51,6 +51,9 @@ export function unhashedPart(part: IndexPart): IndexPart {
     : { column: name.replaceAll("``", "`"), ...(prefix === undefined ? {} : { prefixLength: Number(prefix) }) };
 }
 
+/** Its sort key in MySQL is the same for texts that MariaDB's hash tells apart, such as 中 and 天, so the bytes are hashed instead. */
+export const hasCoarseSortKey = (collation: string): boolean => /^(?:big5_chinese|tis620_thai)_/.test(collation);
+
 const hashBytes = 32;
 
 /** A lower bound, so that no key that fits is hashed. No TEXT or BLOB fits whole. */
@@ -66,7 +69,8 @@ function longestPrefix({ type: { name, charset } }: ColumnDefinition): number {
 
 function hashOf({ name, type: { collation } }: ColumnDefinition, { prefixLength }: IndexPart): IndexPart {
   const value = prefixLength === undefined ? quoteIdentifier(name) : `left(${quoteIdentifier(name)},${prefixLength})`;
-  const compared = typeof collation !== "string" ? value : `weight_string(${isNoPad(collation) ? value : `rtrim(${value})`})`;
+  const trimmed = typeof collation !== "string" || isNoPad(collation) ? value : `rtrim(${value})`;
+  const compared = typeof collation !== "string" || hasCoarseSortKey(collation) ? trimmed : `weight_string(${trimmed})`;
   // SHA2 answers in the table's charset, and UNHEX cannot read a wide one such as utf16.
   return { column: null, expression: `unhex(convert(sha2(${compared},256) using ascii))` };
 }
