@@ -83,6 +83,7 @@ export class DefinitionGuard {
   readonly #known = new Map<string, PlaceName>();
   /** Those that the target can hold. */
   readonly #sequences = new Map<string, PlaceName>();
+  readonly #myisamTables = new Map<string, PlaceName>();
   /** By parent: a statement that renames or drops it changes their foreign keys without naming them. */
   readonly #children = new Map<string, Map<string, PlaceName>>();
   /** By child, as `updatingParents` lists them. */
@@ -110,6 +111,10 @@ export class DefinitionGuard {
 
   get sequences(): PlaceName[] {
     return [...this.#sequences.values()];
+  }
+
+  get myisamTables(): PlaceName[] {
+    return [...this.#myisamTables.values()];
   }
 
   /** Call before a statement changes these tables in the target. */
@@ -339,6 +344,8 @@ export class DefinitionGuard {
       const shown = isWanted ? await showTable(source, place, signal) : null;
       if (shown !== null && tableKind(shown.definition) === "sequence" && takesSequences(target)) this.#sequences.set(key, place);
       else this.#sequences.delete(key);
+      if (shown?.definition.engine?.toLowerCase() === "myisam") this.#myisamTables.set(key, place);
+      else this.#myisamTables.delete(key);
       const isHidden = isWanted && shown === null && !(await mayRead(source, bytesOf(quoteTable(place.schema, place.name)), signal));
       read.push({ place, mark, shown, isHidden });
     }

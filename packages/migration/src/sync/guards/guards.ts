@@ -15,9 +15,10 @@ import type { Tables } from "../tables/tables.ts";
 import type { ComparisonQueue } from "./core/altered-tables.ts";
 import { DefinitionGuard, type Replication } from "./definition-guard.ts";
 import { FilterGuard } from "./filter-guard.ts";
+import { MyisamCounts } from "./myisam-counts.ts";
 import { RowGuard, type RowGuardOptions } from "./row-guard.ts";
 import { RowWarnings } from "./row-warnings.ts";
-import { SequenceGuard } from "./sequence-guard.ts";
+import { SyncedGuard } from "./synced-guard.ts";
 import { watchReplicas } from "./watch-replicas.ts";
 
 export interface GuardedRun
@@ -42,7 +43,7 @@ export class Guards {
   readonly written = new WrittenRows();
   readonly #task: { readonly world: World; readonly log: Logger; readonly config: SubtaskConfig };
   #rows: RowGuard | null = null;
-  #sequences: SequenceGuard | null = null;
+  #synced: SyncedGuard | null = null;
 
   constructor(world: World, log: Logger, config: SubtaskConfig) {
     const warnings = new RowWarnings(log, config);
@@ -61,7 +62,7 @@ export class Guards {
 
   /** Before a status says `synced`. */
   async confirm(): Promise<void> {
-    await this.#sequences?.confirm();
+    await this.#synced?.confirm();
   }
 
   /** What has to run beside the reader. */
@@ -72,13 +73,14 @@ export class Guards {
     const isOtherFamily = run.flavor !== target.flavor;
     const rows = altered === null ? null : new RowGuard({ ...run, ...this.#task, warnings, written, altered, isOtherFamily }, this.#rows);
     const replicated = () => definitions.sequences.filter(({ schema, name }) => !run.isSequenceFiltered(schema, name));
-    const sequences = new SequenceGuard({ ...this.#task, router, sequences: replicated, hasApplied });
+    const counts = altered && new MyisamCounts({ router, tables: () => definitions.myisamTables, queue: altered, hasApplied });
+    const synced = new SyncedGuard({ ...this.#task, router, sequences: replicated, counts, hasApplied });
     this.#rows = rows;
-    this.#sequences = sequences;
+    this.#synced = synced;
     return [
       (signal) => definitions.watch(this.#replication(run), signal),
       (signal) => watchReplicas({ clock: world.clock, log, source: run.link, target, warnings }, signal),
-      (signal) => sequences.watch(signal),
+      (signal) => synced.watch(signal),
       async (signal) => await rows?.watch(signal),
       async (signal) => await this.filters?.watch(run.filterZone, signal),
     ];

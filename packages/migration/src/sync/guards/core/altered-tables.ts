@@ -59,6 +59,10 @@ export class ComparisonQueue {
     this.#save();
   }
 
+  has({ schema, name }: PlaceName): boolean {
+    return this.#tables.has(keyOf(schema, name)) || this.#routine.has(keyOf(schema, name));
+  }
+
   /** It is only the table's turn. */
   isRoutine(table: AlteredTable): boolean {
     return this.#routine.get(keyOf(table.schema, table.name)) === table;

@@ -1,4 +1,4 @@
-/** Keeps the target's sequences up with the numbers that the source has taken without logging them. */
+/** Users switch over once they see `synced`, so what the source changes without logging it is looked at first: sequences and MyISAM tables. */
 import { timeLimit, type World } from "@skein/base";
 import type { Position } from "@skein/mysql";
 import { carrySequences } from "../../compare/carry-sequences.ts";
@@ -9,13 +9,16 @@ import type { Router } from "../../filter/core/router.ts";
 import type { PlaceName } from "../ddl/core/written-statement.ts";
 import { type Looker, lookRegularly } from "../look-regularly.ts";
 import { untilCaughtUp } from "./caught-up.ts";
+import type { MyisamCounts } from "./myisam-counts.ts";
 
-export interface SequenceGuardOptions extends Pick<Looker, "log"> {
+export interface SyncedGuardOptions extends Pick<Looker, "log"> {
   readonly world: World;
   readonly config: SubtaskConfig;
   readonly router: Router;
   /** The source's sequences whose changes are replicated. */
   readonly sequences: () => readonly PlaceName[];
+  /** Null if rows are not to be compared. */
+  readonly counts: MyisamCounts | null;
   readonly hasApplied: (position: Position) => boolean;
 }
 
@@ -24,14 +27,15 @@ const rhythm = { pauseMsMin: 1000, pauseFactor: 25, pauseMsMax: 10_000 };
 /** A status waits no longer for it. */
 const confirmMsMax = 1000;
 
-export class SequenceGuard {
-  readonly #options: SequenceGuardOptions;
+export class SyncedGuard {
+  readonly #options: SyncedGuardOptions;
   #running: { readonly servers: Servers; readonly signal: AbortSignal } | null = null;
 
-  constructor(options: SequenceGuardOptions) {
+  constructor(options: SyncedGuardOptions) {
     this.#options = options;
   }
 
+  /** Keeps the target's sequences up with the source's. */
   async watch(signal: AbortSignal): Promise<never> {
     const { world, log, config } = this.#options;
     await using servers = createServers(world, [config.from], config.to, 1);
@@ -50,6 +54,7 @@ export class SequenceGuard {
     using limit = timeLimit(this.#options.world.clock, confirmMsMax, [signal]);
     try {
       await this.#carry(servers, limit.signal);
+      await this.#options.counts?.check(servers, limit.signal);
     } catch (error) {
       if (!limit.signal.aborted && !isServerFault(error)) throw error;
     }
