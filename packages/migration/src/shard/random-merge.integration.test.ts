@@ -1,24 +1,18 @@
 /** Two sources with two large shards each are copied, and then replicated, into one table at the same time. */
 import { seededRandom } from "@skein/base";
 import { openConnection } from "@skein/mysql";
-import type { DatabaseServer } from "@skein/servers";
 import { seeds } from "@skein/sim";
-import { afterAll, beforeAll, describe, test } from "vitest";
+import { describe, test } from "vitest";
 import type { SubtaskConfig } from "../config/subtask-config.ts";
 import { loadCopyState } from "../copy/copy-store.ts";
 import { createCopyUnit } from "../copy/copy-unit.ts";
 import { endpointOf } from "../endpoint.ts";
-import { startLeanServers } from "../sync/testing/lean-servers.ts";
+import { useLeanServers } from "../sync/testing/lean-servers.ts";
 import { BulkTable, bulkSession, numbersTable } from "../sync/testing/random-bulk.ts";
 import { contents, expectSameLists, never, start, synced, world } from "../sync/testing/running-unit.ts";
 import { testSubtask } from "../testing/subtask.ts";
 
-const servers = new AsyncDisposableStack();
-let all: Record<"mariadb" | "mysql" | "other" | "mysql8", DatabaseServer>;
-beforeAll(async () => {
-  all = await startLeanServers(servers, "mariadb", "mysql", "other", "mysql8");
-});
-afterAll(() => servers.disposeAsync());
+const all = useLeanServers("mariadb", "mysql", "other", "mysql8");
 
 const sources = ["mariadb", "mysql"] as const;
 const shards = ["a", "b"];

@@ -1,7 +1,7 @@
 /** MySQL converts a parameter to its column's type by other rules than a literal, and prepares the statement anew if that fails. */
 import { type DatabaseServer } from "@skein/servers";
-import { afterAll, beforeAll, expect, test } from "vitest";
-import { startLeanServers } from "../../sync/testing/lean-servers.ts";
+import { beforeAll, expect, test } from "vitest";
+import { useLeanServers } from "../../sync/testing/lean-servers.ts";
 import { never, world } from "../../sync/testing/running-unit.ts";
 import { testSubtask } from "../../testing/subtask.ts";
 import { createCopyUnit } from "../copy-unit.ts";
@@ -32,21 +32,18 @@ const values: Readonly<Record<string, readonly string[]>> = {
   GEOMETRY: ["POINT(-0e0, 1)"],
 };
 
-const servers = new AsyncDisposableStack();
-let all: Record<"mysql" | "mysql8" | "mariadb", DatabaseServer>;
+const all = useLeanServers("mysql", "mysql8", "mariadb");
 // A table for each, since the first such value of a statement changes how the later ones are read.
 const tables = Object.entries(values)
   .flatMap(([type, list]) => list.map((value) => ({ type, value })))
   .map((each, at) => ({ ...each, name: `t${at}` }));
 
 beforeAll(async () => {
-  all = await startLeanServers(servers, "mysql", "mysql8", "mariadb");
   const filled = tables.map(
     ({ name, type, value }) => `CREATE TABLE ${name} (id INT PRIMARY KEY, v ${type}); INSERT ${name} VALUES (1, ${value})`,
   );
   await all.mariadb.sql(`SET sql_mode = 'ALLOW_INVALID_DATES'; CREATE DATABASE d; USE d; ${filled.join(";")}`);
 });
-afterAll(() => servers.disposeAsync());
 
 const exactly = (type: string) => (/^(?:FLOAT|DOUBLE)/.test(type) ? "v + 0e0" : /^(?:ENUM|SET)/.test(type) ? "v + 0" : "v");
 const contentsOf = (server: DatabaseServer) =>

@@ -1,18 +1,12 @@
 /** A statement is logged in the charset of its client, and must be read as the server has read it. */
 import { decodeText, openConnection } from "@skein/mysql";
-import type { DatabaseServer } from "@skein/servers";
-import { afterAll, beforeAll, expect, test } from "vitest";
+import { expect, test } from "vitest";
 import { endpointOf } from "../../endpoint.ts";
 import { catchUp, prepare } from "../testing/history.ts";
-import { startLeanServers } from "../testing/lean-servers.ts";
+import { useLeanServers } from "../testing/lean-servers.ts";
 import { world } from "../testing/running-unit.ts";
 
-const stack = new AsyncDisposableStack();
-let servers: Record<"mariadb" | "other" | "mysql8", DatabaseServer>;
-beforeAll(async () => {
-  servers = await startLeanServers(stack, "mariadb", "other", "mysql8");
-});
-afterAll(() => stack.disposeAsync());
+const servers = useLeanServers("mariadb", "other", "mysql8");
 
 test.each(["other", "mysql8"] as const)("a table with an umlaut is changed from a Windows console, to %s", async (name) => {
   const [source, target] = [servers.mariadb, servers[name]];

@@ -1,19 +1,13 @@
 /** CREATE TABLE … SELECT is one transaction, so a run that ends amid its rows leaves the statement to be read again. */
 import type { World } from "@skein/base";
 import { currentPosition, openConnection } from "@skein/mysql";
-import type { DatabaseServer } from "@skein/servers";
-import { afterAll, beforeAll, expect, test } from "vitest";
+import { expect, test } from "vitest";
 import { endpointOf } from "../../endpoint.ts";
 import { catchUp, prepare } from "../testing/history.ts";
-import { startLeanServers } from "../testing/lean-servers.ts";
+import { useLeanServers } from "../testing/lean-servers.ts";
 import { expectEqual, world } from "../testing/running-unit.ts";
 
-const servers = new AsyncDisposableStack();
-let all: Record<"mariadb" | "other" | "mysql", DatabaseServer>;
-beforeAll(async () => {
-  all = await startLeanServers(servers, "mariadb", "other", "mysql");
-});
-afterAll(() => servers.disposeAsync());
+const all = useLeanServers("mariadb", "other", "mysql");
 
 function dyingAtThirdBatch(): World {
   let batches = 0;

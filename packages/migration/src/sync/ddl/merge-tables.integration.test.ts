@@ -1,16 +1,10 @@
 /** A MERGE table in the target has the parts that it has in the source, under their routed names. */
-import type { DatabaseServer } from "@skein/servers";
-import { afterAll, beforeAll, describe, expect, test } from "vitest";
+import { describe, expect, test } from "vitest";
 import { testSubtask } from "../../testing/subtask.ts";
 import { copyWith, doubtsOf, prepare } from "../testing/history.ts";
-import { startLeanServers } from "../testing/lean-servers.ts";
+import { useLeanServers } from "../testing/lean-servers.ts";
 
-const servers = new AsyncDisposableStack();
-let started: Record<"mariadb" | "other" | "mysql8", DatabaseServer>;
-beforeAll(async () => {
-  started = await startLeanServers(servers, "mariadb", "other", "mysql8");
-});
-afterAll(() => servers.disposeAsync());
+const started = useLeanServers("mariadb", "other", "mysql8");
 
 const extracts = { extractTable: null, extractSchema: null, extractSource: null };
 const routes = [{ schemaPattern: "d", tablePattern: "part", targetSchema: "there", targetTable: "piece", ...extracts }];

@@ -1,10 +1,11 @@
 import { expect, test } from "vitest";
-import { startLeanServers } from "../testing/lean-servers.ts";
+import { useLeanServers } from "../testing/lean-servers.ts";
 import { isPlainForAscii } from "./core/key-folds.ts";
 
+const servers = useLeanServers("mariadb", "mysql");
+
 test.each(["mariadb", "mysql"] as const)("no collation of %s that counts as plain equates or ignores ASCII characters", async (name) => {
-  await using stack = new AsyncDisposableStack();
-  const server = (await startLeanServers(stack, name))[name];
+  const server = servers[name];
   const applicable = `SELECT ${name === "mariadb" ? "FULL_" : ""}COLLATION_NAME c, CHARACTER_SET_NAME s
     FROM information_schema.COLLATION_CHARACTER_SET_APPLICABILITY`;
   const plain = (await server.sql(applicable)).filter(({ c }) => isPlainForAscii(c ?? ""));

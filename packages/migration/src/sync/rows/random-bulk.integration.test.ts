@@ -1,19 +1,13 @@
 /** Only thousands of rows reach the copy's prepared statements and a batch's parallel lanes. */
 import { seededRandom } from "@skein/base";
-import type { DatabaseServer } from "@skein/servers";
 import { seeds } from "@skein/sim";
-import { afterAll, beforeAll, describe, expect, test } from "vitest";
+import { describe, expect, test } from "vitest";
 import { catchUp, prepare } from "../testing/history.ts";
-import { startLeanServers } from "../testing/lean-servers.ts";
+import { useLeanServers } from "../testing/lean-servers.ts";
 import { BulkTable, bulkSession, numbersTable } from "../testing/random-bulk.ts";
 import { expectSameRows } from "../testing/running-unit.ts";
 
-const servers = new AsyncDisposableStack();
-let all: Record<"mariadb" | "mysql", DatabaseServer>;
-beforeAll(async () => {
-  all = await startLeanServers(servers, "mariadb", "mysql");
-});
-afterAll(() => servers.disposeAsync());
+const all = useLeanServers("mariadb", "mysql");
 
 describe.each([
   ["mariadb", "mysql"],

@@ -10,25 +10,19 @@ const starters = {
   mysql8: () => startMysql(world, { release: "mysql-8", settings: { "binlog-row-metadata": "MINIMAL" } }),
 };
 
-/** Starts them side by side; they end with `stack`. */
-export async function startLeanServers<Name extends keyof typeof starters>(
-  stack: AsyncDisposableStack,
-  ...names: readonly Name[]
-): Promise<Record<Name, DatabaseServer>> {
-  const started = await Promise.all(names.map(async (name) => [name, stack.use(await starters[name]())] as const));
-  return Object.fromEntries(started) as Record<Name, DatabaseServer>;
-}
-
 export let mariadb: DatabaseServer;
 export let other: DatabaseServer;
 export let mysql: DatabaseServer;
 export let mysql8: DatabaseServer;
 
-/** Sets those of these names for all tests of one file. */
-export function useLeanServers(...names: readonly (keyof typeof starters)[]): void {
+/** Sets those of these names for all tests of one file. The result holds them too, for tests that choose one by its name. */
+export function useLeanServers<Name extends keyof typeof starters>(...names: readonly Name[]): Readonly<Record<Name, DatabaseServer>> {
   const stack = new AsyncDisposableStack();
+  const started = {} as Record<keyof typeof starters, DatabaseServer>;
   beforeAll(async () => {
-    ({ mariadb, other, mysql, mysql8 } = await startLeanServers(stack, ...names));
+    await Promise.all(names.map(async (name) => (started[name] = stack.use(await starters[name]()))));
+    ({ mariadb, other, mysql, mysql8 } = started);
   });
   afterAll(() => stack.disposeAsync());
+  return started;
 }

@@ -2,12 +2,12 @@ import { expect, test } from "vitest";
 import { checkTask } from "../../../check/check-task.ts";
 import { testSubtask } from "../../../testing/subtask.ts";
 import { catchUp, copyWith, prepare } from "../../testing/history.ts";
-import { startLeanServers } from "../../testing/lean-servers.ts";
+import { mysql, other, mariadb as source, useLeanServers } from "../../testing/lean-servers.ts";
 import { expectEqual, world } from "../../testing/running-unit.ts";
 
+useLeanServers("mariadb", "other", "mysql");
+
 test("a view in the place of a new table stops the task until it is dropped", async () => {
-  await using stack = new AsyncDisposableStack();
-  const { mariadb: source, other, mysql } = await startLeanServers(stack, "mariadb", "other", "mysql");
   const view = "CREATE VIEW v AS SELECT 1 id";
   for (const target of [other, mysql]) {
     const config = await prepare(source, target, {
