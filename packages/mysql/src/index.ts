@@ -129,7 +129,7 @@ export { ddlErrors, isStructureError } from "./ddl/core/errors.ts";
 export { ddlEventTypes } from "./ddl/core/event-types.ts";
 export { readsBytes } from "./ddl/core/family-functions.ts";
 export { createLexer, type ServerFlavor, type Token as SqlToken, tokenize } from "./ddl/core/lexer.ts";
-export { comparedParts, hasCoarseSortKey, unhashedPart, withShortParts } from "./ddl/core/long-keys.ts";
+export { comparedParts, hasCoarseSortKey, overlongParts, unhashedPart, withShortParts } from "./ddl/core/long-keys.ts";
 export { anyCase, lowerName } from "./ddl/core/lower-name.ts";
 export { mysqlCheckFitter } from "./ddl/core/mysql-checks.ts";
 export {

@@ -8,11 +8,10 @@ import {
   type IndexDefinition,
   isTextOrBytesType,
   isUnique,
+  overlongParts,
   quoteTable,
   type TableDefinition,
   typeFacts,
-  unhashedPart,
-  withShortParts,
 } from "@skein/mysql";
 import { dmErrors } from "../../errors.ts";
 import { jsonCheckedColumn } from "../../target/core/shown-table.ts";
@@ -63,12 +62,10 @@ export function writeRisks(source: TableDefinition, target: TableDefinition): Co
 
 /** Where MySQL's stand-in for MariaDB's hash falls short. */
 function hashLimits(key: IndexDefinition, table: TableDefinition): string[] {
-  const hashed = withShortParts(key, table).parts.filter(({ column }) => column === null);
-  return hashed.map(unhashedPart).flatMap(({ column, prefixLength }) => {
-    const type = findColumn(table.columns, column ?? "")?.type;
-    if (hasCoarseSortKey(type?.collation ?? "")) return [`key ${key.name} no longer ignores letter case in ${column}`];
+  return overlongParts(key, table).flatMap(({ part: { column, prefixLength }, column: { type } }) => {
+    if (hasCoarseSortKey(type.collation ?? "")) return [`key ${key.name} no longer ignores letter case in ${column}`];
     // A sort key is up to some tens of times as long as its text, and must fit into a packet.
-    const isLong = prefixLength === undefined && (type?.name === "mediumtext" || type?.name === "longtext");
+    const isLong = prefixLength === undefined && (type.name === "mediumtext" || type.name === "longtext");
     return isLong ? [`key ${key.name} fails if ${column} has a few megabytes, unless max_allowed_packet is raised`] : [];
   });
 }

@@ -261,3 +261,26 @@ test.each([
   await check(mariadb, mysql8, { copied: table("t"), logged: table("u") });
   for (const name of ["t", "u"]) await expect(mysql8.sql(`INSERT d.${name} VALUES (3, ${one})`)).rejects.toMatchObject({ errno: 1062 });
 });
+
+test.each([
+  ["a TINYTEXT, KEY (a(100)))", "63"],
+  ["a TINYBLOB, UNIQUE (a(900)))", "255"],
+  ["a TEXT, KEY (a)) ENGINE=MyISAM", "250"],
+  ["a VARCHAR(300), KEY (a)) ENGINE=MyISAM", "250"],
+])("a key that only MariaDB shortens by itself reaches MySQL: %s", async (rest, prefix) => {
+  const table = (name: string) => `CREATE TABLE ${name} (${rest} CHARSET utf8mb4; INSERT ${name} VALUES ('x')`;
+  await check(mariadb, mysql8, { copied: table("t"), logged: table("u") });
+  const prefixes = await mysql8.sql("SELECT SUB_PART n FROM information_schema.STATISTICS WHERE TABLE_SCHEMA = 'd'");
+  expect(prefixes).toEqual([{ n: prefix }, { n: prefix }]);
+});
+
+test("a unique prefix of a TINYTEXT that is too long for MySQL compares the same characters there", async () => {
+  const insert = (name: string, same: number, end: string) => `INSERT d.${name} VALUES (CONCAT(REPEAT('x', ${same}), '${end}'))`;
+  const table = (name: string) => `CREATE TABLE ${name} (a TINYTEXT, UNIQUE (a(100))) CHARSET utf8mb4; ${insert(name, 100, "a")}`;
+  await check(mariadb, mysql8, { copied: table("t"), logged: table("u") });
+  for (const server of [mariadb, mysql8])
+    for (const name of ["t", "u"]) {
+      await server.sql(insert(name, 99, "b"));
+      await expect(server.sql(insert(name, 100, "b"))).rejects.toMatchObject({ errno: 1062 });
+    }
+});

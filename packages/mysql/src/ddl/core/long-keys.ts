@@ -6,36 +6,50 @@ import type { IndexSpec } from "./ast.ts";
 import { charsetBytesMax, isNoPad } from "./collations.ts";
 import { findColumn, keyPartBytesMax } from "./table-builder.ts";
 
+interface ColumnPart {
+  readonly part: IndexPart;
+  readonly column: ColumnDefinition;
+  readonly bytes: number;
+}
+
+/** MariaDB shortens a plain key to this by itself. A longer unique key has no form in MySQL's MyISAM. */
+const myisamKeyBytesMax = 1000;
+
+/** The parts that MySQL does not take as they are. */
+export function overlongParts(index: IndexSpec, table: TableDefinition): ColumnPart[] {
+  if (index.kind !== "unique" && index.kind !== "index") return [];
+  const all = columnParts(index.parts, table);
+  const isTooLong = ({ column, bytes }: ColumnPart) => bytes > partBytesMax(column, index, table);
+  const areLongTogether = index.kind === "unique" && bytesIn(all.filter((each) => !isTooLong(each))) > keyPartBytesMax;
+  return all.filter((each) => isTooLong(each) || (areLongTogether && each.bytes > hashBytes));
+}
+
 /** The same object if MySQL takes the key as it is. */
-export function withShortParts(index: IndexSpec, { columns, indexes }: TableDefinition): IndexSpec {
-  if (index.kind !== "unique" && index.kind !== "index") return index;
-  const keyed = index.parts.map(({ column }) => findColumn(columns, column ?? ""));
-  const sizes = keyed.map((column, at) => (column === undefined ? 0 : keyBytes(column, index.parts[at]?.prefixLength)));
-  const areLongTogether = sizes.filter((size) => size <= keyPartBytesMax).reduce((sum, size) => sum + size, 0) > keyPartBytesMax;
-  const bytesMax = index.kind === "unique" && areLongTogether ? hashBytes : keyPartBytesMax;
-  const parts = index.parts.map((part, at) => {
-    const column = keyed[at];
-    if (column === undefined || keyBytes(column, part.prefixLength) <= bytesMax) return part;
-    return index.kind === "unique" ? hashOf(column, part) : { ...part, prefixLength: longestPrefix(column) };
+export function withShortParts(index: IndexSpec, table: TableDefinition): IndexSpec {
+  const overlong = overlongParts(index, table);
+  const parts = index.parts.map((written) => {
+    const { part, column } = overlong.find((each) => each.part.column === written.column) ?? {};
+    if (part === undefined || column === undefined) return withinType(written, table);
+    if (index.kind === "unique") return hashOf(column, part);
+    return { ...part, prefixLength: Math.floor(partBytesMax(column, index, table) / charsetBytesMax(column.type.charset ?? "binary")) };
   });
   if (parts.every((part, at) => part === index.parts[at])) return index;
   const { using: _, ...rest } = index;
   // MySQL would not name a key of hashes after its first column, and that name may be taken.
   const columnsOf = (key: Pick<IndexSpec, "parts">) => key.parts.map(({ column }) => column?.toLowerCase()).join();
-  const made = indexes.findLast((other) => other.kind === "unique" && columnsOf(other) === columnsOf(index));
+  const made = table.indexes.findLast((other) => other.kind === "unique" && columnsOf(other) === columnsOf(index));
   const name = index.name ?? (index.kind === "unique" ? (made?.name ?? index.parts[0]?.column) : null);
   return { ...rest, parts, ...(name == null ? {} : { name }) };
 }
 
 /** The parts of a key of MariaDB as it compares them: its hash takes as many characters as a prefix may have bytes. */
-export function comparedParts({ kind, using, parts }: IndexDefinition, { columns, engine }: TableDefinition): readonly IndexPart[] {
-  if (kind !== "unique" || /^(?:memory|heap)$/i.test(engine ?? "")) return parts;
-  const keyed = parts.map(({ column }) => findColumn(columns, column ?? ""));
-  const bytes = keyed.reduce((sum, column, at) => sum + (column === undefined ? 0 : keyBytes(column, parts[at]?.prefixLength)), 0);
-  if (using !== "hash" && bytes <= keyPartBytesMax) return parts;
-  return parts.map((part, at) => {
-    const column = keyed[at];
-    return column === undefined || part.prefixLength === undefined ? part : { ...part, prefixLength: keyBytes(column, part.prefixLength) };
+export function comparedParts({ kind, using, parts }: IndexDefinition, table: TableDefinition): readonly IndexPart[] {
+  if (kind !== "unique" || /^(?:memory|heap)$/i.test(table.engine ?? "")) return parts;
+  const sized = columnParts(parts, table);
+  if (using !== "hash" && bytesIn(sized) <= keyPartBytesMax) return parts;
+  return parts.map((part) => {
+    const bytes = sized.find((each) => each.part.column === part.column)?.bytes;
+    return bytes === undefined || part.prefixLength === undefined ? part : { ...part, prefixLength: bytes };
   });
 }
 
@@ -63,9 +77,27 @@ function keyBytes({ type: { name, length = Infinity, charset } }: ColumnDefiniti
   return bits === undefined ? keyBytesMin : bits / 8;
 }
 
-function longestPrefix({ type: { name, charset } }: ColumnDefinition): number {
-  return Math.floor(Math.min(keyPartBytesMax, typeFacts[name].bytesMax ?? keyPartBytesMax) / charsetBytesMax(charset ?? "binary"));
+function columnParts(parts: readonly IndexPart[], table: TableDefinition): ColumnPart[] {
+  return parts.flatMap((written) => {
+    const [part, column] = [withinType(written, table), findColumn(table.columns, written.column ?? "")];
+    return column === undefined ? [] : { part, column, bytes: keyBytes(column, part.prefixLength) };
+  });
 }
+
+const bytesIn = (parts: readonly ColumnPart[]): number => parts.reduce((sum, { bytes }) => sum + bytes, 0);
+
+/** MariaDB shortens a prefix that is longer than any value of a TINYTEXT or TINYBLOB, and MySQL refuses it. */
+function withinType(part: IndexPart, { columns }: TableDefinition): IndexPart {
+  const column = findColumn(columns, part.column ?? "");
+  const lengthMax = column === undefined ? Infinity : valueBytesMax(column);
+  return (part.prefixLength ?? 0) > lengthMax ? { ...part, prefixLength: lengthMax } : part;
+}
+
+function partBytesMax(column: ColumnDefinition, { kind }: IndexSpec, { engine = "" }: TableDefinition): number {
+  return Math.min(valueBytesMax(column), kind === "index" && /myisam|merge/i.test(engine) ? myisamKeyBytesMax : keyPartBytesMax);
+}
+
+const valueBytesMax = ({ type }: ColumnDefinition): number => typeFacts[type.name].bytesMax ?? Infinity;
 
 function hashOf({ name, type: { collation } }: ColumnDefinition, { prefixLength }: IndexPart): IndexPart {
   const value = prefixLength === undefined ? quoteIdentifier(name) : `left(${quoteIdentifier(name)},${prefixLength})`;
