@@ -86,6 +86,19 @@ export const fromMariadb: Record<string, History> = {
     copied: oneRow,
     logged: "ALTER TABLE t ADD b INT NOT NULL DEFAULT 5, ALTER b DROP DEFAULT, ALTER C SET DEFAULT 7, ADD c INT DEFAULT 5",
   },
+  "an ALTER changes the default of a column whose name it has freed": {
+    copied: "CREATE TABLE t (id INT PRIMARY KEY, a INT, b INT); INSERT t VALUES (1, 2, 3)",
+    logged: "ALTER TABLE t ALTER a SET DEFAULT 7, DROP a, ADD a INT; ALTER TABLE t CHANGE b c INT, ADD b INT, ALTER b SET DEFAULT 8",
+  },
+  "an ALTER modifies a column that it adds": {
+    copied: "CREATE TABLE t (id INT PRIMARY KEY, a INT); INSERT t VALUES (1, 2)",
+    logged: `ALTER TABLE t ADD b INT UNIQUE FIRST, ADD c INT, MODIFY b CHAR(2) DEFAULT 'x', ALTER b SET DEFAULT 4;
+      ALTER TABLE t DROP a, ADD a INT, MODIFY a DATE DEFAULT '2020-01-02' AFTER id`,
+  },
+  "IF NOT EXISTS skips what an earlier clause of the ALTER adds": {
+    copied: "CREATE TABLE t (id INT PRIMARY KEY, a INT, b INT); INSERT t VALUES (1, 1, 1), (2, 2, 1)",
+    logged: "ALTER TABLE t ADD UNIQUE u (a), ADD UNIQUE IF NOT EXISTS U (b), ADD c INT DEFAULT 1, ADD IF NOT EXISTS c INT DEFAULT 2",
+  },
   "partitions are added and dropped on conditions": {
     copied: "",
     logged: `CREATE TABLE t (a INT) partition by range (a) (partition p values less than (5), partition q values less than (9));

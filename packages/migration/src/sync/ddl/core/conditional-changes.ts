@@ -12,7 +12,9 @@ interface Named {
 
 /** Returns `alter` itself if MariaDB skipped nothing. */
 export function withoutSkippedChanges(alter: AlterTable, before: TableDefinition): AlterTable {
-  const changes = alter.changes.flatMap((change) => (isSkipped(change, before) ? [] : withKnownPartitions(change, before)));
+  const changes = alter.changes.flatMap((change, at) =>
+    isSkipped(change, before) || isAddedBy(alter.changes.slice(0, at), change) ? [] : withKnownPartitions(change, before),
+  );
   return changes.length === alter.changes.length && changes.every((change, at) => change === alter.changes[at])
     ? alter
     : { ...alter, changes };
@@ -34,6 +36,14 @@ function isSkipped(change: Change, before: TableDefinition): boolean {
   if (items === null) return false;
   if ("ifExists" in change) return !includesName(items, existingName(change));
   return "ifNotExists" in change && includesName(items, addedName(change));
+}
+
+/** A column or a key is also skipped if an earlier clause of its kind has the name. */
+function isAddedBy(earlier: readonly Change[], change: Change): boolean {
+  if (!("ifNotExists" in change) || !/^add(?:Column|Index|ForeignKey)$/.test(change.kind)) return false;
+  const kindOf = (one: Change) => (one.kind === "addIndex" ? one.index.kind : one.kind);
+  const name = addedName(change)?.toLowerCase();
+  return name !== undefined && earlier.some((one) => kindOf(one) === kindOf(change) && addedName(one)?.toLowerCase() === name);
 }
 
 function existingName(change: Change): string | undefined {

@@ -44,7 +44,7 @@ import { checkSkipped } from "../checks/skipped-ddl.ts";
 import { withNullDocuments, withOptionalIndexes } from "../core/alter-for-mariadb.ts";
 import { withoutSkippedChanges } from "../core/conditional-changes.ts";
 import { type SessionDefaults, sessionFacts } from "../core/ddl-session.ts";
-import { withFinalDefaults } from "../core/final-defaults.ts";
+import { withFinalColumns } from "../core/final-columns.ts";
 import { parentsWithoutColumns } from "../core/implied-parents.ts";
 import { filterClauses, isIgnored, judgeStatement } from "../core/judge-statement.ts";
 import { parseAsServer } from "../core/logged-statement.ts";
@@ -70,7 +70,7 @@ export interface RebuiltDdlOptions extends DdlHandlerOptions {
   readonly defaults: (signal: AbortSignal) => Promise<SessionDefaults>;
 }
 
-const effectiveAlter = (alter: AlterTable, before: TableDefinition) => withFinalDefaults(withoutSkippedChanges(alter, before), before);
+const effectiveAlter = (alter: AlterTable, before: TableDefinition) => withFinalColumns(withoutSkippedChanges(alter, before), before);
 
 export class RebuiltDdl {
   readonly #options: RebuiltDdlOptions;
