@@ -20,7 +20,7 @@ import { createListFilter, createTableFilter, isSystemSchema } from "../filter/c
 import { selectionOf } from "../filter/core/table-selection.ts";
 import { mayRead } from "../live/servers.ts";
 import { tableText } from "../target/core/shown-table.ts";
-import { pastDeadlocks } from "../target/past-deadlocks.ts";
+import { showCreateTable } from "../target/show-create.ts";
 import { type Grants, parseGrants } from "./core/grants.ts";
 
 const structuresAtOnce = 32;
@@ -206,7 +206,7 @@ export async function readTables(
 
 async function readTable(connection: Connection, schema: string, table: string, signal: AbortSignal): Promise<SourceTable> {
   try {
-    const text = tableText(await pastDeadlocks(() => connection.query(`SHOW CREATE TABLE ${quoteTable(schema, table)}`, signal)));
+    const text = tableText(await showCreateTable(connection, quoteTable(schema, table), signal));
     if (text === null) return { schema, table, definition: null, problem: "it is a view", isView: true };
     const definition = parseCreateTable(text, { schema, flavor: connection.flavor });
     return { schema, table, definition, problem: "" };

@@ -5,7 +5,7 @@ import { isSystemSchema } from "../filter/core/table-filter.ts";
 import { hasJsonTable } from "../sync/ddl/server-defaults.ts";
 import { bytesOf, textOf } from "../target/core/meta-tables.ts";
 import { shownTable, tableText } from "../target/core/shown-table.ts";
-import { pastDeadlocks } from "../target/past-deadlocks.ts";
+import { showCreateTable } from "../target/show-create.ts";
 import { isDenied, isStructureChange, isUnreadableTable } from "../target/target-errors.ts";
 import { type ComparedTable, nameOf, planComparison, type TableFacts } from "./core/compared-table.ts";
 import type { Scope } from "./core/scope.ts";
@@ -129,7 +129,7 @@ export async function readTable(servers: Servers, { server, schema, name }: Tabl
   using lease = await servers.at(server).pool.acquire(signal);
   const { connection } = lease;
   try {
-    const shown = tableText(await pastDeadlocks(() => connection.query(`SHOW CREATE TABLE ${bytesOf(quoteTable(schema, name))}`, signal)));
+    const shown = tableText(await showCreateTable(connection, bytesOf(quoteTable(schema, name)), signal));
     if (shown === null) return null;
     const definition = parseCreateTable(shownTable(shown), { flavor: connection.flavor, schema });
     return { server, serverVersion: connection.serverVersion, definition, extracted: [], hasJsonTypes: hasJsonTable(connection) };

@@ -29,7 +29,7 @@ import {
 import { hasEmoji, isShortText, printedText } from "../target/core/emoji.ts";
 import { bytesOf } from "../target/core/meta-tables.ts";
 import { shownTable, tableText } from "../target/core/shown-table.ts";
-import { pastDeadlocks } from "../target/past-deadlocks.ts";
+import { showCreateTable } from "../target/show-create.ts";
 import { nullWhenClosed } from "../target/target-errors.ts";
 
 export interface Shown {
@@ -115,9 +115,7 @@ function exactDefault({ definition, exactDefaults }: Shown, name: string): strin
 
 /** Null for a view, a table that is gone, or one that cannot be read. */
 export async function showTable(server: Connection, { schema, name }: PlaceName, signal: AbortSignal): Promise<Shown | null> {
-  const result = await pastDeadlocks(() => server.query(`SHOW CREATE TABLE ${bytesOf(quoteTable(schema, name))}`, signal)).catch(
-    nullWhenClosed,
-  );
+  const result = await showCreateTable(server, bytesOf(quoteTable(schema, name)), signal).catch(nullWhenClosed);
   const shown = result && tableText(result);
   if (shown === null) return null;
   const text = shownTable(shown);

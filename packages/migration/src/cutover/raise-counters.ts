@@ -1,4 +1,5 @@
 /** Makes sure that the new side never issues an id that the old side has issued, even if no row kept it. */
+
 import { MysqlServerError, quoteTable } from "@skein/mysql";
 import type { Pairing, TablePlace } from "../compare/catalog.ts";
 import { showTable } from "../compare/definitions.ts";
@@ -7,6 +8,7 @@ import { nextNumberOf } from "../copy/core/counter-text.ts";
 import { counterAlter } from "../copy/core/own-alter-text.ts";
 import { useExplicitTimestamps } from "../target/control.ts";
 import { bytesOf } from "../target/core/meta-tables.ts";
+import { showCreateTable } from "../target/show-create.ts";
 import { isStructureChange } from "../target/target-errors.ts";
 import { lockWaitSeconds } from "./read-only.ts";
 import type { RunContext } from "./run-context.ts";
@@ -38,7 +40,7 @@ export async function raiseCounters({ servers, say }: RunContext, pairings: read
 /** Empty if there is no such table. MySQL's information_schema would give a cached counter. */
 async function createTextAt(servers: Servers, { server, schema, name }: TablePlace, signal: AbortSignal): Promise<string> {
   try {
-    return (await servers.at(server).pool.query(`SHOW CREATE TABLE ${bytesOf(quoteTable(schema, name))}`, signal)).rows[0]?.[1] ?? "";
+    return (await showCreateTable(servers.at(server).pool, bytesOf(quoteTable(schema, name)), signal)).rows[0]?.[1] ?? "";
   } catch (error) {
     if (isStructureChange(error)) return "";
     throw error;

@@ -1,6 +1,6 @@
 /** Definitions as the source has them now, read outside a snapshot. */
 import type { Connection } from "@skein/mysql";
-import { pastDeadlocks } from "../../target/past-deadlocks.ts";
+import { pastDeadlocks } from "../../target/show-create.ts";
 import type { TableName } from "../core/snapshot-groups.ts";
 import { readDefinition, type SourceDefinition } from "./source.ts";
 import { sourceWork } from "./source-link.ts";

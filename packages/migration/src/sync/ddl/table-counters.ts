@@ -4,7 +4,7 @@ import { type DdlStatement, quoteTable, withDefaultSchema } from "@skein/mysql";
 import { nextNumberOf } from "../../copy/core/counter-text.ts";
 import { raiseCounter, readTargetTable } from "../../copy/tables/structures.ts";
 import { rowsIfThere } from "../../live/servers.ts";
-import { pastDeadlocks } from "../../target/past-deadlocks.ts";
+import { pastDeadlocks } from "../../target/show-create.ts";
 import { isMerged } from "./checks/shared-tables.ts";
 import { counterIn, withCounter } from "./core/counter-option.ts";
 import type { PlaceName } from "./core/written-statement.ts";

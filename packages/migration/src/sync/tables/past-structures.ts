@@ -17,7 +17,7 @@ import { isUnseen } from "../../shard/core/ask.ts";
 import type { Member, TableRef } from "../../shard/core/group.ts";
 import { signatureOf, structureOf } from "../../shard/core/structure.ts";
 import { tableText } from "../../target/core/shown-table.ts";
-import { pastDeadlocks } from "../../target/past-deadlocks.ts";
+import { showCreateTable } from "../../target/show-create.ts";
 import type { Target } from "../../target/target.ts";
 import { isMissingTable } from "../../target/target-errors.ts";
 import { fateOf } from "../ddl/core/table-fate.ts";
@@ -99,7 +99,7 @@ export class PastStructures {
   async present(schema: string, table: string, signal: AbortSignal): Promise<TableDefinition | null> {
     try {
       const source = await this.#options.source();
-      const text = tableText(await pastDeadlocks(() => source.query(`SHOW CREATE TABLE ${quoteTable(schema, table)}`, signal)));
+      const text = tableText(await showCreateTable(source, quoteTable(schema, table), signal));
       return text === null ? null : parseCreateTable(text, { flavor: this.#options.sourceFlavor, schema });
     } catch (error) {
       if (isMissingTable(error)) return null;

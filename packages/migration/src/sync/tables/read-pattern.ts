@@ -3,7 +3,7 @@ import type { World } from "@skein/base";
 import type { TableDefinition } from "@skein/mysql";
 import type { DbConfig } from "../../config/subtask-config.ts";
 import { openSource, readDefinition } from "../../copy/source/source.ts";
-import { pastDeadlocks } from "../../target/past-deadlocks.ts";
+import { pastDeadlocks } from "../../target/show-create.ts";
 import type { PlaceName } from "../ddl/core/written-statement.ts";
 
 /** Reads as the copy does, since a text connection garbles binary defaults. Null if the source has no such table. */

@@ -1,4 +1,5 @@
 /** `binlog-schema`: the structures that replication keeps in its checkpoint, shown and changed while the task is paused. */
+
 import { timeLimit, type World } from "@skein/base";
 import {
   definitionToStatement,
@@ -15,6 +16,7 @@ import { dmErrors, isServerFault } from "../../errors.ts";
 import type { Router } from "../../filter/core/router.ts";
 import { createCheckpointStore } from "../../target/checkpoint-store.ts";
 import { bytesOf, textOf } from "../../target/core/meta-tables.ts";
+import { showCreateTable } from "../../target/show-create.ts";
 import type { Target } from "../../target/target.ts";
 import { excerpt } from "../core/excerpt.ts";
 import { changesMeaning } from "../ddl/checks/replayed-alters.ts";
@@ -136,7 +138,7 @@ async function fromSource(
   signal: AbortSignal,
 ): Promise<TableDefinition> {
   await using source = await openConnection(world, endpointOf(config.from), { mode: "text", signal });
-  const { rows } = await source.query(`SHOW CREATE TABLE ${quoteTable(schema, table)}`, signal);
+  const { rows } = await showCreateTable(source, quoteTable(schema, table), signal);
   return { ...parseCreateTable(rows[0]?.[1] ?? "", { flavor, schema }), name: table };
 }
 

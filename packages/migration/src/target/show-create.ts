@@ -1,3 +1,4 @@
+import type { Connection, ResultSet } from "@skein/mysql";
 import { isDeadlock } from "./target-errors.ts";
 
 /** The winner goes on, so the next try waits for it and succeeds. */
@@ -15,4 +16,9 @@ export async function pastDeadlocks<T>(read: () => Promise<T>): Promise<T> {
       if (!isDeadlock(error) || tries === triesMax) throw error;
     }
   }
+}
+
+/** `table` is quoted, and encoded for the connection's mode. */
+export function showCreateTable(server: Pick<Connection, "query">, table: string, signal: AbortSignal): Promise<ResultSet> {
+  return pastDeadlocks(() => server.query(`SHOW CREATE TABLE ${table}`, signal));
 }
