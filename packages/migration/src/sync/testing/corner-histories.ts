@@ -1,4 +1,4 @@
-/** The histories of `corner-cases.integration.test.ts` that need no code of their own, by the servers they run on. */
+/** The small histories that need no code of their own, by the servers they run on. */
 import type { History } from "./history.ts";
 
 export const parent = "CREATE TABLE p (id INT PRIMARY KEY); INSERT INTO p VALUES (1), (2)";
