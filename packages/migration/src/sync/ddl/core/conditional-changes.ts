@@ -12,12 +12,25 @@ interface Named {
 
 /** Returns `alter` itself if MariaDB skipped nothing. */
 export function withoutSkippedChanges(alter: AlterTable, before: TableDefinition): AlterTable {
-  const changes = alter.changes.flatMap((change, at) =>
-    isSkipped(change, before) || isAddedBy(alter.changes.slice(0, at), change) ? [] : withKnownPartitions(change, before),
-  );
+  const changes = alter.changes.flatMap((change, at) => {
+    const earlier = alter.changes.slice(0, at).flatMap((one) => [one, ...inlineKeys(one)]);
+    const takesEffect = (one: Change) => !isSkipped(one, before) && !isAddedBy(earlier, one);
+    const keys = inlineKeys(change);
+    if (!takesEffect(change)) return keys.filter(takesEffect);
+    if (change.kind === "addColumn" && change.ifNotExists && !keys.every(takesEffect))
+      return [{ ...change, column: { ...change.column, keys: [] } }, ...keys.filter(takesEffect)];
+    return withKnownPartitions(change, before);
+  });
   return changes.length === alter.changes.length && changes.every((change, at) => change === alter.changes[at])
     ? alter
     : { ...alter, changes };
+}
+
+/** MariaDB takes the key of ADD COLUMN … UNIQUE for a clause of its own, so it may skip either without the other. */
+function inlineKeys(change: Change): Change[] {
+  if (change.kind !== "addColumn") return [];
+  const parts = [{ column: change.column.name }];
+  return (change.column.keys ?? []).map((kind) => ({ kind: "addIndex", index: { kind, parts }, ifNotExists: true }));
 }
 
 /** Of several partitions, MariaDB drops those that exist, and adds none if one does. */

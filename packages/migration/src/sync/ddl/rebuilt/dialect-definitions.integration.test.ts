@@ -266,6 +266,16 @@ test("an unnamed long unique key reaches MySQL although an index has its first c
   expect(await mysql9.sql("SHOW INDEX FROM d.t WHERE Key_name = 'a_2' AND NOT Non_unique")).toHaveLength(2);
 });
 
+test.each([
+  "ADD IF NOT EXISTS a INT UNIQUE",
+  "ADD IF NOT EXISTS k INT UNIQUE",
+  "ADD n INT UNIQUE, ADD UNIQUE IF NOT EXISTS (n, a)",
+  "ADD UNIQUE IF NOT EXISTS (a), ADD UNIQUE IF NOT EXISTS (a, id)",
+])("MySQL gets the keys that MariaDB makes of %s", async (changes) => {
+  const history = { copied: "CREATE TABLE t (id INT PRIMARY KEY, a INT, KEY k (id, a))", logged: `ALTER TABLE t ${changes}` };
+  expect(await reportedDifferences(mariadb11, mysql9, history)).toEqual([]);
+});
+
 describe("an ALTER that the target cannot run in the source's way", () => {
   test.each([
     "ALTER TABLE t MODIFY a BIGINT, LOCK=NONE",
