@@ -31,6 +31,7 @@ import { bytesOf } from "../target/core/meta-tables.ts";
 import { shownTable, tableText } from "../target/core/shown-table.ts";
 import { showCreateTable } from "../target/show-create.ts";
 import { nullWhenClosed } from "../target/target-errors.ts";
+import { keyCollationDifferences, readKeyCollations } from "./key-collations.ts";
 
 export interface Shown {
   readonly flavor: Connection["flavor"];
@@ -38,6 +39,7 @@ export interface Shown {
   readonly definition: TableDefinition;
   /** Null if the server does not tell. */
   readonly exactDefaults: ExactDefaults | null;
+  readonly keyCollations: readonly string[] | null;
 }
 
 export interface ComparedDefinition {
@@ -77,7 +79,8 @@ export async function compareDefinition(
     ...unionDifferences(routed, there, foldName),
     ...crossShardCascades(own.definition, other.definition, router),
   );
-  if (differences.length === 0) differences.push(...unprintedDifferences(own, other));
+  if (differences.length === 0)
+    differences.push(...unprintedDifferences(own, other), ...keyCollationDifferences(own.keyCollations, other.keyCollations));
   // Each family sorts keys by its own rules.
   if (differences.length === 0 && own.flavor === target.flavor && !target.isTiDB)
     differences.push(...keyOrderDifferences(own.text, other.text));
@@ -128,5 +131,6 @@ export async function showTable(server: Connection, { schema, name }: PlaceName,
     throw error;
   }
   const exactDefaults = await readExactDefaults(server, definition, signal).catch(nullWhenClosed);
-  return { flavor: server.flavor, text, definition, exactDefaults };
+  const keyCollations = await readKeyCollations(server, definition, signal).catch(nullWhenClosed);
+  return { flavor: server.flavor, text, definition, exactDefaults, keyCollations };
 }

@@ -38,5 +38,5 @@ export async function tableDifferences(
 export async function showCopied(source: Connection, definition: TableDefinition, signal: AbortSignal): Promise<Shown> {
   const present = await showTable(source, definition, signal);
   if (present !== null && JSON.stringify(present.definition) === JSON.stringify(definition)) return present;
-  return { flavor: source.flavor, definition, text: "", exactDefaults: null };
+  return { flavor: source.flavor, definition, text: "", exactDefaults: null, keyCollations: null };
 }

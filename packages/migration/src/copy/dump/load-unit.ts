@@ -322,6 +322,7 @@ class LoadUnit implements Unit {
       definition,
       // Other tools write the defaults that servers print.
       exactDefaults: isOwn ? floatDefaultsIn(text) : null,
+      keyCollations: null,
     }));
     const { router } = selectionOf(config);
     const definitions = planned.map(({ definition }) => definition);
