@@ -59,9 +59,9 @@ function spelling(expression: Ast.Expression): string {
       if (expression.operator === "negate") return `-${expression.args.map(spelling).join()}`;
       return call(expression.operator, operandsOf(expression.operator, expression.args));
     case "cast": {
-      const { name, length, decimals, unsigned, charset } = expression.type;
+      const { name, length, decimals, unsigned, charset, binaryCollation } = expression.type;
       if (name === "json") return call("json_extract", [spelling(expression.operand), '"$"']);
-      return call(`cast ${[name, length, decimals, unsigned, charset?.replace(/^utf8$/, "utf8mb3")].join()}`, [
+      return call(`cast ${[name, length, decimals, unsigned, charset?.replace(/^utf8$/, "utf8mb3"), binaryCollation].join()}`, [
         spelling(expression.operand),
       ]);
     }

@@ -51,13 +51,14 @@ const onOff = (value: boolean) => (value ? "1" : "0");
 /** Otherwise MariaDB refuses to alter a system-versioned table. */
 const keepingHistory = (version: number) => (version >= 100_300 ? ["system_versioning_alter_history = KEEP"] : []);
 
-/** Settings for a rewritten statement: its time, time zone and the modes that still apply. */
+/** Settings for a statement that was rewritten as `sql`: its time, time zone, collations within a family, and the modes that still apply. */
 export function rebuiltSession(
   event: QueryEvent,
-  options: Pick<SessionOptions, "flavor" | "targetVersion" | "timezone" | "defaults"> & { readonly dialect: DdlDialect },
+  options: Omit<SessionOptions, "isAsLogged" | "lacksKeyRows"> & { readonly dialect: DdlDialect; readonly sql: string },
 ): string[] {
   const { flavor, targetVersion, dialect, timezone, defaults } = options;
   const assignments = [...timeOf(event, timezone), ...whatIsUnsaid(event, defaults)];
+  if (dialect === flavor && takesCharacters(event, options.sql)) assignments.push(...collationsOf(event, options));
   if (dialect === "mariadb") assignments.push(...keepingHistory(targetVersion));
   if (event.sqlMode === null) return assignments;
   const logged = sqlModeNames(event.sqlMode, flavor).filter((mode) => portableModes.has(mode));
@@ -78,15 +79,11 @@ export function truncatesFractions({ sqlMode }: QueryEvent, flavor: SessionOptio
 
 /** Settings for running a statement verbatim within a family. */
 export function writtenSession(event: QueryEvent, options: SessionOptions): string[] {
-  const { flavor, targetVersion, isAsLogged, lacksKeyRows, collationNames, defaults } = options;
+  const { flavor, targetVersion, isAsLogged, lacksKeyRows, defaults } = options;
   const assignments = [...timeOf(event, options.timezone), ...whatIsUnsaid(event, defaults)];
-  const { clientCollation, connectionCollation, serverCollation } = event;
-  const inTarget = (id: number) => {
-    const name = collationNames.get(id) ?? "";
-    return lacksMysqlCollations(flavor, targetVersion) && name.includes("_0900_") ? mapCollation(name, flavor).name : id;
-  };
-  if (connectionCollation !== null) assignments.push(`collation_connection = ${inTarget(connectionCollation)}`);
-  if (serverCollation !== null) assignments.push(`collation_server = ${inTarget(serverCollation)}`);
+  const { clientCollation, serverCollation } = event;
+  if (serverCollation !== null) assignments.push(`collation_server = ${collationIn(options, serverCollation)}`);
+  assignments.push(...collationsOf(event, options));
   if (event.foreignKeyChecks !== null) assignments.push(`foreign_key_checks = ${onOff(event.foreignKeyChecks && !lacksKeyRows)}`);
   if (event.uniqueChecks !== null) assignments.push(`unique_checks = ${onOff(event.uniqueChecks)}`);
   if (event.explicitDefaultsForTimestamp !== null && event.explicitDefaultsForTimestamp !== defaults.explicitDefaultsForTimestamp)
@@ -96,15 +93,7 @@ export function writtenSession(event: QueryEvent, options: SessionOptions): stri
     // The target's time limit or strict option checks must not fail a statement that succeeded in the source.
     assignments.push("max_statement_time = 0", "innodb_strict_mode = 0");
     assignments.push(...keepingHistory(targetVersion));
-    if (targetVersion >= 110_200) {
-      const pairs = event.defaultCollations.flatMap(({ charset, collation }) => {
-        const name = collationNames.get(collation);
-        return name === undefined ? [] : [`${charset}=${name}`];
-      });
-      assignments.push(`character_set_collations = '${pairs.join(",")}'`);
-    }
   }
-  if (flavor === "mysql") assignments.push(...utf8mb4Of(event, collationNames));
   if (event.sqlMode !== null) {
     const modes = sqlModeNames(event.sqlMode, flavor).filter((mode) => flavor === "mariadb" || !goneFromMysql.test(mode));
     // Folders of the source's machine (DATA DIRECTORY) are not the target's.
@@ -114,6 +103,32 @@ export function writtenSession(event: QueryEvent, options: SessionOptions): stri
   const client = clientCollation === null ? null : charsetOfCollation(clientCollation);
   if (isAsLogged && client !== null) assignments.push(`character_set_client = ${client === "utf8mb3" ? "utf8" : client}`); // the name that every version knows
   return assignments;
+}
+
+type CollationOptions = Pick<SessionOptions, "flavor" | "targetVersion" | "collationNames">;
+
+/** They decide how the literals and casts of an expression compare, for good. */
+function collationsOf(event: QueryEvent, options: CollationOptions): string[] {
+  const { flavor, targetVersion, collationNames } = options;
+  const own = event.connectionCollation === null ? [] : [`collation_connection = ${collationIn(options, event.connectionCollation)}`];
+  if (flavor === "mysql") return [...own, ...utf8mb4Of(event, collationNames)];
+  const pairs = event.defaultCollations.flatMap(({ charset, collation }) => {
+    const name = collationNames.get(collation);
+    return name === undefined ? [] : [`${charset}=${name}`];
+  });
+  return targetVersion >= 110_200 ? [...own, `character_set_collations = '${pairs.join(",")}'`] : own;
+}
+
+function collationIn({ flavor, targetVersion, collationNames }: CollationOptions, id: number): string | number {
+  const name = collationNames.get(id) ?? "";
+  return lacksMysqlCollations(flavor, targetVersion) && name.includes("_0900_") ? mapCollation(name, flavor).name : id;
+}
+
+/** A rewritten statement may repeat a default from an earlier one, which the charset of this session would turn into `?`. */
+function takesCharacters({ connectionCollation, sql: logged }: QueryEvent, sql: string): boolean {
+  if (charsetOfCollation(connectionCollation ?? 0) === "utf8mb4") return true;
+  const written = new Set(logged);
+  return (sql.match(/\P{ASCII}/gu) ?? []).every((character) => written.has(character));
 }
 
 /** The session's default collation for utf8mb4. It differs on sources that began as replicas of MySQL 5.7. */

@@ -15,7 +15,7 @@ import type { TimeZones } from "../time-zones.ts";
 import { retryWithoutDemands } from "../unmet-demands.ts";
 import { runInMariadb } from "./run-in-mariadb.ts";
 
-export interface ExecuteOptions extends Pick<DdlHandlerOptions, "flavor" | "target" | "log"> {
+export interface ExecuteOptions extends Pick<DdlHandlerOptions, "flavor" | "target" | "log" | "collationNames"> {
   readonly dialect: DdlDialect;
   readonly steps: DdlSteps;
   readonly zones: TimeZones;
@@ -40,7 +40,7 @@ export async function executeRebuilt(
   const { flavor, zones, defaults, steps, target, log, dialect } = options;
   const targetVersion = commentVersion(target.serverVersion);
   const timezone = await zones.of(event, signal);
-  const assignments = rebuiltSession(event, { flavor, dialect, targetVersion, timezone, defaults: await defaults(signal) });
+  const assignments = rebuiltSession(event, { ...options, sql, targetVersion, timezone, defaults: await defaults(signal) });
   // MariaDB numbers rows in the order in which they are stored. MySQL does so only with one thread.
   if (flavor === "mariadb" && dialect === "mysql" && targetVersion >= parallelDdlSince && addsNumbers(routed))
     assignments.push("innodb_parallel_read_threads = 1", "innodb_ddl_threads = 1");

@@ -323,7 +323,9 @@ export class RebuiltDdl {
     const changes = this.#track(whole ?? (await this.#withEngine(statement, place, event, signal)), event);
     const options = { ...this.#options, dialect: this.#dialect };
     const adapted = await adaptRebuilt(options, routed, before, tables.constraintsCopiedAfter(place.schema, event.end), signal);
-    const session = lacksPattern ? { ...event, timeZone: readingZone } : event;
+    // The pattern's text was made in other sessions.
+    const own = isSpelledOut && statement.kind === "createTableLike" ? { ...event, connectionCollation: null } : event;
+    const session = lacksPattern ? { ...own, timeZone: readingZone } : own;
     const run = async (step: DdlStatement) =>
       await executeRebuilt(options, step, await printRebuilt(options, statement, step, event, isSpelledOut, signal), session, signal);
     const suspended = await suspendChecks(options, adapted, signal);
