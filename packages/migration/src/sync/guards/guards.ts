@@ -15,7 +15,7 @@ import type { Tables } from "../tables/tables.ts";
 import type { ComparisonQueue } from "./core/altered-tables.ts";
 import { DefinitionGuard, type Replication } from "./definition-guard.ts";
 import { FilterGuard } from "./filter-guard.ts";
-import { MyisamCounts } from "./myisam-counts.ts";
+import { MyisamWrites } from "./myisam-writes.ts";
 import { RowGuard, type RowGuardOptions } from "./row-guard.ts";
 import { RowWarnings } from "./row-warnings.ts";
 import { SyncedGuard } from "./synced-guard.ts";
@@ -73,8 +73,8 @@ export class Guards {
     const isOtherFamily = run.flavor !== target.flavor;
     const rows = altered === null ? null : new RowGuard({ ...run, ...this.#task, warnings, written, altered, isOtherFamily }, this.#rows);
     const replicated = () => definitions.sequences.filter(({ schema, name }) => !run.isSequenceFiltered(schema, name));
-    const counts = altered && new MyisamCounts({ router, tables: () => definitions.myisamTables, queue: altered, hasApplied });
-    const synced = new SyncedGuard({ ...this.#task, router, sequences: replicated, counts, hasApplied });
+    const myisam = altered && new MyisamWrites({ router, tables: () => definitions.myisamTables, queue: altered, hasApplied });
+    const synced = new SyncedGuard({ ...this.#task, router, sequences: replicated, myisam, hasApplied });
     this.#rows = rows;
     this.#synced = synced;
     return [

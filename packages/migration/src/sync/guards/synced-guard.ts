@@ -9,7 +9,7 @@ import type { Router } from "../../filter/core/router.ts";
 import type { PlaceName } from "../ddl/core/written-statement.ts";
 import { type Looker, lookRegularly } from "../look-regularly.ts";
 import { untilCaughtUp } from "./caught-up.ts";
-import type { MyisamCounts } from "./myisam-counts.ts";
+import type { MyisamWrites } from "./myisam-writes.ts";
 
 export interface SyncedGuardOptions extends Pick<Looker, "log"> {
   readonly world: World;
@@ -18,7 +18,7 @@ export interface SyncedGuardOptions extends Pick<Looker, "log"> {
   /** The source's sequences whose changes are replicated. */
   readonly sequences: () => readonly PlaceName[];
   /** Null if rows are not to be compared. */
-  readonly counts: MyisamCounts | null;
+  readonly myisam: MyisamWrites | null;
   readonly hasApplied: (position: Position) => boolean;
 }
 
@@ -54,7 +54,7 @@ export class SyncedGuard {
     using limit = timeLimit(this.#options.world.clock, confirmMsMax, [signal]);
     try {
       await this.#carry(servers, limit.signal);
-      await this.#options.counts?.check(servers, limit.signal);
+      await this.#options.myisam?.check(servers, limit.signal);
     } catch (error) {
       if (!limit.signal.aborted && !isServerFault(error)) throw error;
     }

@@ -1,4 +1,6 @@
 /** Writes through a temporary MERGE table, which no server logs. */
+import { glob, utimes } from "node:fs/promises";
+import type { DatabaseServer } from "@skein/servers";
 import { expect, test, vi } from "vitest";
 import { createServers } from "../../compare/servers.ts";
 import { selectionOf } from "../../filter/core/table-selection.ts";
@@ -6,7 +8,7 @@ import { comparingRows, prepare } from "../testing/history.ts";
 import { mariadb, mysql, mysql8, other, useLeanServers } from "../testing/lean-servers.ts";
 import { comparedWarnings, never, start, synced, world } from "../testing/running-unit.ts";
 import { ComparisonQueue } from "./core/altered-tables.ts";
-import { MyisamCounts } from "./myisam-counts.ts";
+import { MyisamWrites } from "./myisam-writes.ts";
 
 useLeanServers("mariadb", "other", "mysql", "mysql8");
 
@@ -17,9 +19,18 @@ const throughUnion = (sql: string) =>
 /** The time for the next samples never comes. */
 const timeless = { ...world, clock: { ...world.clock, monotonicMs: () => 0 } };
 
+/** As if replication had last written the tables a minute ago. */
+async function backdateWrites(server: DatabaseServer): Promise<void> {
+  const [row] = await server.sql("SELECT @@datadir folder");
+  const then = world.clock.nowMs() / 1000 - 60;
+  for await (const file of glob(`${row?.["folder"]}/d/*.MYD`)) await utimes(file, then, then);
+}
+
 test.each([
   ["an insert, within MariaDB", () => [mariadb, other] as const, "INSERT m VALUES (2)"],
   ["an insert, from MySQL", () => [mysql8, mariadb] as const, "INSERT m VALUES (2)"],
+  ["an update, from MySQL", () => [mysql8, other] as const, "UPDATE m SET id = id + 10"],
+  ["an update, to MySQL", () => [mariadb, mysql] as const, "UPDATE m SET id = id + 10"],
   ["a delete, to MySQL", () => [mariadb, mysql] as const, "DELETE FROM m WHERE id = 1"],
 ])("a status finds %s", async (_, pair, sql) => {
   const [source, target] = pair();
@@ -34,6 +45,7 @@ test.each([
   await synced(running, config);
   expect(await vi.waitFor(confirmedWarnings, 30_000)).toEqual([]);
   await source.sql(throughUnion(sql));
+  if (sql.startsWith("UPDATE")) await backdateWrites(target);
   await vi.waitFor(async () => expect(await confirmedWarnings()).toMatchObject([{ code: 36174 }]), 30_000);
 });
 
@@ -47,9 +59,11 @@ test("a table is compared once for each time its counts part, and not while repl
     queue.remove(queue.all);
   };
   const tables = () => [{ schema: "d", name: "ü't" }];
-  const counts = new MyisamCounts({ router: selectionOf(config).router, tables, queue, hasApplied: () => isCaughtUp });
+  const counts = new MyisamWrites({ router: selectionOf(config).router, tables, queue, hasApplied: () => isCaughtUp });
   const comparisonsAfter = async (sql: string) => {
     await mariadb.sql(throughUnion(sql));
+    // Only the counts are to differ, however slowly this runs.
+    await other.sql(`INSERT d.${name} VALUES (0); DELETE FROM d.${name} WHERE id = 0`);
     await counts.check({ ...servers, clock: { ...world.clock, sleep: compare } }, never);
     return comparisons;
   };
