@@ -35,6 +35,7 @@ test("a rewritten ALTER makes a key that refuses the same rows", async () => {
 
 test.each([
   ["the session", "utf8mb4_unicode_ci", inSession("utf8mb4_unicode_ci", `ALTER TABLE t ADD ${key}`)],
+  ["the session, and is not unique", "utf8mb4_bin", inSession("utf8mb4_bin", "ALTER TABLE t ADD KEY u ((CAST(s AS CHAR(9))))")],
   [
     "an earlier form of its column",
     "utf8mb4_bin",
@@ -48,10 +49,10 @@ test.each([
   expect(await differences(config)).toEqual([]);
 });
 
-test("keys on expressions with the usual collation, and keys that are not unique, are not reported", async () => {
-  const plain = inSession("utf8mb4_bin", "ALTER TABLE t ADD KEY p ((CAST(s AS CHAR(5))))");
-  const copied = `${table}; ${inSession("utf8mb4_0900_ai_ci", `ALTER TABLE t ADD ${key}, ADD UNIQUE n ((id + 1))`)}; ${plain}`;
-  expect(await differences(await prepare(mysql8, mysql, { copied, logged: "ALTER TABLE t RENAME INDEX p TO q" }))).toEqual([]);
+test("keys on expressions with the usual collation are not reported", async () => {
+  const others = "ADD UNIQUE n ((id + 1)), ADD j JSON, ADD KEY p ((CAST(j AS CHAR(5) ARRAY))), ADD KEY l ((LOWER(s)))";
+  const copied = `${table}; ${inSession("utf8mb4_0900_ai_ci", `ALTER TABLE t ADD ${key}, ${others}`)}`;
+  expect(await differences(await prepare(mysql8, mysql, { copied, logged: "ALTER TABLE t RENAME INDEX p TO z" }))).toEqual([]);
 });
 
 test("a cast that is binary on one side only is reported", async () => {

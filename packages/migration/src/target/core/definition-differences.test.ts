@@ -30,6 +30,20 @@ test.each([
   expect(differences(["mariadb", mariadb], ["mysql", mysql])).toEqual([]);
 });
 
+test.each<[ServerFlavor, string, ServerFlavor, string, string]>([
+  [
+    "mysql",
+    "(a int, b int, CHECK (`a` > 0), CHECK (`a` > 0))",
+    "mysql",
+    "(a int, b int, CHECK (`a` > 0), CHECK (`b` > 0))",
+    "check `b` > 0 is only in the target",
+  ],
+  ["mariadb", "(x point NOT NULL)", "mysql", "(x point NOT NULL SRID 4326)", "column x: only the target demands SRID 4326"],
+  ["mysql", "(a int NOT NULL)", "mariadb", "(a int NOT NULL) WITH SYSTEM VERSIONING", "system versioning is only in the target"],
+])("what only the target enforces is a difference: %s %s, %s %s", (source, ours, target, theirs, difference) => {
+  expect(differences([source, ours], [target, theirs])).toEqual([difference]);
+});
+
 test("MySQL's JSON needs its check in MariaDB", () => {
   const into = (check: string) =>
     differences(["mysql", "(a json DEFAULT NULL)"], ["mariadb", `(a longtext COLLATE utf8mb4_bin DEFAULT NULL${check})`]);

@@ -73,7 +73,7 @@ export function definitionDifferences(source: TableDefinition, target: TableDefi
     ...constraintDifferences(source, target),
     ...blobDifferences(source, target, families),
     ...(families.source === "mysql" && families.target === "mariadb" ? uncheckedJson(source, target) : []),
-    ...(families.source === families.target ? [] : source.columns.flatMap(binaryMembers)),
+    ...(families.source === families.target ? [] : [...source.columns.flatMap(binaryMembers), ...targetFeatures(target, families)]),
     ...expressionDifferences(source, target, families),
   ];
 }
@@ -155,6 +155,13 @@ function binaryMembers({ name, type }: ColumnDefinition): string[] {
   return isAmbiguous ? [`column ${name}: members that are not UTF-8 have other bytes in the target`] : [];
 }
 
+/** What only the target's family enforces. No translation adds it, but a table that the user prepared may have it. */
+function targetFeatures({ options = [], columns }: TableDefinition, { source, target }: Families): string[] {
+  if (target === "mariadb") return options.includes("WITH SYSTEM VERSIONING") ? ["system versioning is only in the target"] : [];
+  const restricted = source === "mariadb" ? columns.filter(({ type }) => type.srid !== undefined) : [];
+  return restricted.map(({ name, type }) => `column ${name}: only the target demands SRID ${type.srid}`);
+}
+
 /** An application drops its constraints by the names that it gave them, also those that are not enforced. */
 function constraintDifferences(source: TableDefinition, target: TableDefinition): string[] {
   const keys = source.foreignKeys.flatMap((key) =>
@@ -213,8 +220,12 @@ function expressionDifferences(source: TableDefinition, target: TableDefinition,
   });
   // Checks are matched by meaning, since their generated names differ.
   const [own, other] = [checksOf(source, families), checksOf(target, families)];
-  const missing = own.length === other.length ? own.filter((check) => !other.some((one) => isSameCondition(check, one))) : [];
-  return [...differences, ...missing.map((check) => `check ${check} is only in the source`)];
+  if (own.length !== other.length) return differences;
+  const onlyIn = (side: string, some: readonly string[], others: readonly string[]) =>
+    some.filter((check) => !others.some((one) => isSameCondition(check, one))).map((check) => `check ${check} is only in the ${side}`);
+  const missing = onlyIn("source", own, other);
+  // The source may have one check twice.
+  return [...differences, ...(missing.length > 0 ? missing : onlyIn("target", other, own))];
 }
 
 function expressionsOf({ columns, indexes, partitioning = "" }: TableDefinition, families: Families): Map<string, string> {
