@@ -77,6 +77,12 @@ export const unitErrors = {
     (table: string, parts: string) => `the target may treat new rows of ${table} differently: ${parts}`,
     "Migrated rows are not changed by this. Please try your application's writes in the target before you switch over.",
   ),
+  keyOrderMayDiffer: check(
+    26166,
+    (parent: string, keys: string, child: string) =>
+      `the target may run the foreign keys ${keys} of ${parent} in another order, which decides what a delete does to ${child}`,
+    "A delete that works in the source may be refused in the target, or leave other rows. Please give the keys that meet the same ON DELETE rule in the source, or try such a delete in the target before you switch over.",
+  ),
   familyDependentColumn: check(
     26106,
     (column: string) =>

@@ -18,6 +18,7 @@ import {
   type TableDefinition,
 } from "@skein/mysql";
 import type { FilterRisks } from "../../check/core/filter-risks.ts";
+import { keyOrderRisks, type OrderedKey, orderedKeysOf } from "../../check/core/key-order.ts";
 import { missedCascadeRisks } from "../../check/core/missed-cascades.ts";
 import { memberRisks } from "../../check/core/value-risks.ts";
 import { readRoutedSchemas, schemaRisks } from "../../check/schema-defaults.ts";
@@ -88,6 +89,10 @@ export class DefinitionGuard {
   readonly #children = new Map<string, Map<string, PlaceName>>();
   /** By child, as `updatingParents` lists them. */
   readonly #updatingParents = new Map<string, readonly string[]>();
+  /** By child. */
+  readonly #orderedKeys = new Map<string, readonly OrderedKey[]>();
+  #areKeysUnjudged = false;
+  #orderWarnings: readonly CodedError[] = [];
   #targetWarnings: readonly CodedError[] = [];
   #cascadeWarnings: readonly CodedError[] = [];
   /** One mark for all schemas, since one query reads them. */
@@ -146,7 +151,13 @@ export class DefinitionGuard {
   /** Certain differences come before possible ones. `altered` are the tables whose rows are still to be compared; null if unknown. */
   status(altered: readonly PlaceName[] | null): Pick<SyncStatus, "warnings" | "uncomparedTables"> {
     const all = [...this.#warned].sort(([a], [b]) => (a < b ? -1 : 1)).flatMap(([, { warnings }]) => warnings);
-    const possible = [...this.#rowWarnings.all, ...this.#targetWarnings, ...this.#cascadeWarnings, ...this.#schemaWarnings];
+    const possible = [
+      ...this.#rowWarnings.all,
+      ...this.#targetWarnings,
+      ...this.#cascadeWarnings,
+      ...this.#orderWarnings,
+      ...this.#schemaWarnings,
+    ];
     const isCertain = (warning: CodedError): boolean => dmErrors.definitionDiffers.is(warning);
     const others = (altered ?? []).filter(({ schema, name }) => !this.#marked.has(keyOf(schema, name)));
     return {
@@ -270,7 +281,7 @@ export class DefinitionGuard {
       const shown = replication.tables.isWanted(place.schema, place.name) ? found : null;
       if (this.#marked.get(key) !== mark) continue;
       const isLeft = shown === null && !isHidden && (await this.#isLeftOver(replication, place, target, signal));
-      const warnings = shown === null ? [] : await warningsOf(migration, replication, shown, signal);
+      const { warnings, keys } = shown === null ? { warnings: [], keys: [] } : await findingsOf(migration, replication, shown, signal);
       if (isLeft) warnings.push(dmErrors.definitionDiffers([quoteTable(place.schema, place.name), [leftOver]]));
       if (this.#marked.get(key) !== mark) continue;
       this.#marked.delete(key);
@@ -283,13 +294,24 @@ export class DefinitionGuard {
         this.#children.set(parent, (this.#children.get(parent) ?? new Map<string, PlaceName>()).set(key, place));
       }
       this.#note(place, warnings);
+      this.#areKeysUnjudged ||= JSON.stringify(this.#orderedKeys.get(key) ?? []) !== JSON.stringify(keys);
+      if (keys.length === 0) this.#orderedKeys.delete(key);
+      else this.#orderedKeys.set(key, keys);
     }
+    if (this.#areKeysUnjudged) this.#judgeKeyOrder(!hasCascades && !targetLogsCascades && !target.isTiDB);
     if (schemas === null) return;
     const warnings = await schemaRisks(target, schemas, replication.target.metaSchema, replication.foldName, signal, textOf);
     if (this.#schemasMark !== schemasMark) return;
     this.#schemasMark = null;
     this.#logNew(this.#schemaWarnings, warnings);
     this.#schemaWarnings = warnings;
+  }
+
+  #judgeKeyOrder(goByName: boolean): void {
+    const warnings = keyOrderRisks([...this.#orderedKeys.values()].flat(), goByName);
+    this.#logNew(this.#orderWarnings, warnings);
+    this.#orderWarnings = warnings;
+    this.#areKeysUnjudged = false;
   }
 
   /** For a table that the source does not show. */
@@ -377,21 +399,23 @@ export class DefinitionGuard {
   }
 }
 
-async function warningsOf(
+async function findingsOf(
   migration: Migration,
   { tracked, ...names }: Replication,
   own: Shown,
   signal: AbortSignal,
-): Promise<CodedError[]> {
+): Promise<{ readonly warnings: CodedError[]; readonly keys: readonly OrderedKey[] }> {
   const { target } = migration;
   const { schema, name } = own.definition;
-  if (tableKind(own.definition) === "sequence" && !takesSequences(target)) return [dmErrors.sequenceOmitted([quoteTable(schema, name)])];
+  if (tableKind(own.definition) === "sequence" && !takesSequences(target))
+    return { warnings: [dmErrors.sequenceOmitted([quoteTable(schema, name)])], keys: [] };
   const { there, warning } = await compareDefinition(own, target, names, signal);
   const warnings = warning === null ? [] : [warning];
   const misread = misreadColumns(tracked(schema, name) ?? own.definition, own.definition, own.flavor);
   if (misread.length > 0) warnings.push(dmErrors.outdatedStructure([quoteTable(schema, name), misread.join(", ")]));
   for (const { column, value } of names.router.route(schema, name).extracted)
     if (value === "") warnings.push(dmErrors.emptyExtract([quoteTable(schema, name), column]));
-  if (there === null) return warnings;
-  return [...warnings, ...(await tableRisks(own.definition, there, migration, signal)), ...memberRisks(own.definition, there)];
+  if (there === null) return { warnings, keys: [] };
+  warnings.push(...(await tableRisks(own.definition, there, migration, signal)), ...memberRisks(own.definition, there));
+  return { warnings, keys: orderedKeysOf(own.definition, there) };
 }

@@ -151,3 +151,14 @@ test("reports the rows that MySQL 8 fails to cascade to in a database with a cap
   const warnings = await warningsOf(await prepare(source, target, { copied: "DO 0", logged }));
   expect(warnings.find(({ code }) => code === 36174)?.detail).toMatch(/`il`.`c`.*id="7": missing in the target/);
 });
+
+test("foreign keys whose order decides a delete are reported if a server does not go by their names", async () => {
+  const copied = `CREATE TABLE users (id INT PRIMARY KEY);
+    CREATE TABLE posts (id INT PRIMARY KEY, u INT, CONSTRAINT a FOREIGN KEY (u) REFERENCES users (id) ON DELETE CASCADE);
+    CREATE TABLE comments (id INT PRIMARY KEY, u INT, p INT, CONSTRAINT b FOREIGN KEY (u) REFERENCES users (id),
+      CONSTRAINT c FOREIGN KEY (p) REFERENCES posts (id) ON DELETE CASCADE)`;
+  const reports = async (...pair: [typeof mysql, typeof mysql]) =>
+    (await warningsOf(await prepare(...pair, { copied, logged: "DO 0" }))).filter(({ detail }) => detail.includes("another order"));
+  expect(await reports(mysql, other)).toMatchObject([{ code: 26166 }]);
+  expect(await reports(mariadb, other)).toEqual([]);
+});
