@@ -18,7 +18,7 @@ import {
   type TableDefinition,
 } from "@skein/mysql";
 import type { FilterRisks } from "../../check/core/filter-risks.ts";
-import { keyOrderRisks, type OrderedKey, orderedKeysOf } from "../../check/core/key-order.ts";
+import { meetingKeyRisks, type OrderedKey, orderedKeysOf } from "../../check/core/key-order.ts";
 import { missedCascadeRisks } from "../../check/core/missed-cascades.ts";
 import { memberRisks } from "../../check/core/value-risks.ts";
 import { readRoutedSchemas, schemaRisks } from "../../check/schema-defaults.ts";
@@ -308,7 +308,7 @@ export class DefinitionGuard {
   }
 
   #judgeKeyOrder(goByName: boolean): void {
-    const warnings = keyOrderRisks([...this.#orderedKeys.values()].flat(), goByName);
+    const warnings = meetingKeyRisks([...this.#orderedKeys.values()].flat(), goByName);
     this.#logNew(this.#orderWarnings, warnings);
     this.#orderWarnings = warnings;
     this.#areKeysUnjudged = false;
