@@ -44,6 +44,25 @@ test.each<[ServerFlavor, string, ServerFlavor, string, string]>([
   expect(differences([source, ours], [target, theirs])).toEqual([difference]);
 });
 
+test("Aria stands for InnoDB only in a target that lacks it", () => {
+  const table = (engine: string) => `(a int NOT NULL) ENGINE=${engine}`;
+  expect(differences(["mariadb", table("Aria")], ["mysql", table("InnoDB")])).toEqual([]);
+  expect(differences(["mysql", table("InnoDB")], ["mariadb", table("Aria")])).toEqual([
+    "table: engine is innodb in the source and aria in the target",
+  ]);
+});
+
+test("a missing DEFAULT partition is a difference", () => {
+  const table = (rest: string) =>
+    parseCreateTable(`CREATE TABLE t (a int NOT NULL) PARTITION BY LIST (\`a\`) (PARTITION \`p\` VALUES IN (1)${rest})`, {
+      flavor: "mariadb",
+      schema: "s",
+    });
+  expect(definitionDifferences(table(", PARTITION `z` DEFAULT"), table(""), { source: "mariadb", target: "mariadb" })).toEqual([
+    "table: partitioning is list (a) p in 1 z default in the source and list (a) p in 1 in the target",
+  ]);
+});
+
 test("MySQL's JSON needs its check in MariaDB", () => {
   const into = (check: string) =>
     differences(["mysql", "(a json DEFAULT NULL)"], ["mariadb", `(a longtext COLLATE utf8mb4_bin DEFAULT NULL${check})`]);
