@@ -3,14 +3,14 @@
 import { anyCase } from "@skein/mysql";
 import { listTables, type Pairing, type TablePlace } from "../compare/catalog.ts";
 import { nameOf } from "../compare/core/compared-table.ts";
-import type { Server } from "../compare/servers.ts";
+import type { Server, Servers } from "../compare/servers.ts";
+import type { SubtaskConfig } from "../config/subtask-config.ts";
 import { selectionOf } from "../filter/core/table-selection.ts";
 import type { PlaceName } from "../sync/ddl/core/written-statement.ts";
 import { textOf } from "../target/core/meta-tables.ts";
 import { keysFromOutside, readForeignKeys } from "../target/foreign-keys.ts";
 import { hiddenKinds } from "./core/privileges.ts";
 import type { OldAccount } from "./old-accounts.ts";
-import type { RunContext } from "./run-context.ts";
 
 const kinds = [
   ["views", "SELECT TABLE_SCHEMA, TABLE_NAME FROM information_schema.TABLES WHERE TABLE_TYPE = 'VIEW'"],
@@ -23,7 +23,8 @@ const shownMax = 10;
 const shown = (names: readonly string[]) => names.slice(0, shownMax).join(", ") + (names.length > shownMax ? ", …" : "");
 
 export async function describeLeftBehind(
-  { servers, task }: RunContext,
+  servers: Servers,
+  subtasks: readonly SubtaskConfig[],
   pairings: readonly Pairing[],
   accounts: readonly OldAccount[],
   signal: AbortSignal,
@@ -35,7 +36,7 @@ export async function describeLeftBehind(
   for (const [kind, sql] of kinds) {
     const there = new Set((await listNames(servers.target, sql, signal)).map(fold));
     const missing = new Set<string>();
-    for (const [at, subtask] of task.subtasks.entries()) {
+    for (const [at, subtask] of subtasks.entries()) {
       const { filter, router } = selectionOf(subtask);
       for (const { schema, name } of await listNames(servers.at(at), sql, signal))
         if (filter.schemaAllowed(schema) && !router.schemasOf(schema).some((to) => there.has(fold({ schema: to, name }))))
@@ -43,7 +44,8 @@ export async function describeLeftBehind(
     }
     if (missing.size > 0) lines.push(`Warning: the new side lacks these ${kind}: ${shown([...missing].toSorted())}.`);
   }
-  const others = (await Promise.all(servers.sources.map((source) => tablesNextTo(tables, source, signal)))).flat();
+  const others: string[] = [];
+  for (const [at, subtask] of subtasks.entries()) others.push(...(await tablesLeftOut(tables, subtask, servers.at(at), signal)));
   if (others.length > 0) lines.push(`Warning: the task neither replicates nor compares these tables: ${shown(others)}.`);
   for (const account of accounts) {
     const hidden = hiddenKinds(account, account.schemas).join(", ");
@@ -72,8 +74,16 @@ async function listNames({ pool }: Server, sql: string, signal: AbortSignal): Pr
   return rows.map(([schema, name]) => ({ schema: textOf(schema ?? ""), name: textOf(name ?? "") }));
 }
 
-async function tablesNextTo(tables: readonly TablePlace[], source: Server, signal: AbortSignal): Promise<string[]> {
-  const own = tables.filter(({ server }) => server === source.index);
-  const [schemas, migrated] = [new Set(own.map(({ schema }) => schema)), new Set(own.map(nameOf))];
-  return (await listTables(source, signal)).filter((table) => schemas.has(table.schema) && !migrated.has(nameOf(table))).map(nameOf);
+/** Those next to the compared `tables`. The filter decides, since a table may have been created since they were listed. */
+async function tablesLeftOut(
+  tables: readonly TablePlace[],
+  subtask: SubtaskConfig,
+  source: Server,
+  signal: AbortSignal,
+): Promise<string[]> {
+  const schemas = new Set(tables.flatMap(({ server, schema }) => (server === source.index ? schema : [])));
+  const { filter } = selectionOf(subtask);
+  return (await listTables(source, signal))
+    .filter(({ schema, name }) => schemas.has(schema) && !filter.tableAllowed(schema, name))
+    .map(nameOf);
 }

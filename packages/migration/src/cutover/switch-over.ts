@@ -90,7 +90,7 @@ async function check(run: RunContext, signal: AbortSignal): Promise<{ readonly p
   await sayWarnings(run, pairings, signal);
   await warnOfStoppedSources(run, signal);
   const accounts = await readOldAccounts(task, pairings, signal);
-  for (const line of await describeLeftBehind(run, pairings, accounts, signal)) say(line);
+  for (const line of await describeLeftBehind(servers, task.subtasks, pairings, accounts, signal)) say(line);
   return { proof, hasWayBack: await checkWayBack(run, pairings, accounts[0] as OldAccount, signal) };
 }
 
