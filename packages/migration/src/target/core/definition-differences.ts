@@ -378,8 +378,6 @@ function partitioningText({ partitioning = "", columns }: TableDefinition, { sou
   if (/^\s*SYSTEM_TIME/i.test(partitioning)) return source === target ? "SYSTEM_TIME" : undefined;
   const method = /^\s*(?:LINEAR )?\w+/.exec(partitioning)?.[0];
   const names = partitionBounds(partitioning).map(({ name, bound }) => `${name} ${bound}`.trim());
-  const rest = /\bPARTITION `?([^\s`]+)`? DEFAULT\b/.exec(partitioning)?.[1];
-  if (rest !== undefined) names.push(`${rest} default`);
   const expressions = partitionLevels(partitioning).map((level) => /\((.*)\)/s.exec(level)?.[1] ?? "");
   const inputs = expressions.map((text) => `(${columns.flatMap(({ name }) => (mentions(text, name) ? name : [])).join()})`);
   return method && [method.trim(), ...inputs, ...names, ...hashedPartitions(partitioning)].join(" ").toLowerCase();

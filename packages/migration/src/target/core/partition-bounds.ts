@@ -12,6 +12,7 @@ const literals = /'(?:[^'\\]|''|\\.)*'|-?\b(?:0x\w+|\d+|NULL)\b/gi;
 
 export function partitionBounds(partitioning: string): PartitionBound[] {
   return [...partitioning.matchAll(partitionValues)].map(([, name = "", relation, list = ""]) => {
+    if (relation === undefined) return { name, bound: "default", isLiteral: true };
     const values = (list.match(literals) ?? []).map(partitionValue);
     const bound = relation === "IN" ? `in ${values.toSorted().join()}` : `< ${values.join()}`;
     return { name, bound: values.length === 0 ? "" : bound, isLiteral: /^\([\s(),]*$/.test(list.replaceAll(literals, "")) };
@@ -19,7 +20,7 @@ export function partitionBounds(partitioning: string): PartitionBound[] {
 }
 
 const partitionValues =
-  /\bPARTITION `?([^\s`]+)`? VALUES (IN|LESS THAN) ?(\((?:'(?:[^'\\]|''|\\.)*'|[^'()]|\((?:'(?:[^'\\]|''|\\.)*'|[^'()])*\))*\))?/g;
+  /\bPARTITION `?([^\s`]+)`? (?:DEFAULT\b|VALUES (IN|LESS THAN) ?)(\((?:'(?:[^'\\]|''|\\.)*'|[^'()]|\((?:'(?:[^'\\]|''|\\.)*'|[^'()])*\))*\))?/g;
 
 /** Servers print a date either as it was written or in full, and unusual text in hex or with their own escapes. */
 function partitionValue(literal: string): string {
