@@ -14,6 +14,7 @@ import { remoteRowsError } from "../target/remote-tables.ts";
 import { isSkeinServer } from "../target/skein-server.ts";
 import { createFilterRisks } from "./core/filter-risks.ts";
 import { foreignCheckpoints } from "./core/foreign-checkpoints.ts";
+import { keyOrderRisks, type OrderedKey, orderedKeysOf } from "./core/key-order.ts";
 import { type DeleteLink, deleteLinks, missedCascadeRisks, paddedCascadeRisks } from "./core/missed-cascades.ts";
 import type { CheckProblem } from "./core/report.ts";
 import { routeRisks } from "./core/route-risks.ts";
@@ -124,6 +125,7 @@ export async function structureProblems(
       logsCascades: { source: hasCascades, target: targetLogsCascades },
       replication: replicates ? { isMigrated, cascadesUpdates: (table: string) => updating.has(table), definitionOf, filterRisks } : null,
     };
+    const keys: OrderedKey[] = [];
     for (const [index, own] of routed.entries()) {
       const { schema, table, extracted } = own.route;
       if (own.definition === null) {
@@ -136,6 +138,7 @@ export async function structureProblems(
       const remote = subtask.mode === "dump" ? null : await remoteRowsError(target, own.definition, there, signal);
       if (remote !== null) problems.push({ severity: "fail", short_error: remote.message });
       if (there === null) created.push(own.definition);
+      keys.push(...orderedKeysOf(own.definition, there ?? { ...own.definition, schema }));
       const first = written.get(quoteTable(schema, table));
       if (first === undefined) written.set(quoteTable(schema, table), own.definition);
       else merged.add(quoteTable(schema, table));
@@ -166,6 +169,7 @@ export async function structureProblems(
         ...targetProblems(own.definition, there, { schema, table }, columns),
       );
     }
+    if (subtask.mode !== "dump") problems.push(...keyOrderRisks(keys, migration).map(warning));
   }
   const fold = nameFolding(targetDefaults);
   const { sameTables, programs } = await writtenTableRisks(target, new Set(written.keys()), fold, signal);

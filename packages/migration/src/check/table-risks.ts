@@ -8,7 +8,6 @@ import type { FilterRisks } from "./core/filter-risks.ts";
 import { regexRisks, unloggedRisks, versionRisks } from "./core/generated-risks.ts";
 import {
   fullTextRisks,
-  keyOrderRisks,
   memberCascadeRisks,
   shallowCascadeRisks,
   staleDeleteRisks,
@@ -45,13 +44,11 @@ export async function tableRisks(
   migration: Migration,
   signal: AbortSignal,
 ): Promise<CodedError[]> {
-  const { source, target, logsCascades, replication } = migration;
-  const cascadesDiffer = replication !== null && !logsCascades.source && logsCascades.target;
+  const { source, target, replication } = migration;
   return [
     ...(await definitionRisks(own, there, source.flavor, target, signal)),
     ...versionRisks(own, there, source, target),
     ...(losesJsonTypes(source, target) ? jsonRisks(own, there) : []),
-    ...(logsCascades.source || logsCascades.target ? keyOrderRisks(own, cascadesDiffer) : []),
     ...(replication === null ? [] : replicationRisks(own, there, migration, replication)),
     ...(there === null ? [] : await missingParentRisks(target, own, keysToOutside(own, migration), there, signal)),
   ];

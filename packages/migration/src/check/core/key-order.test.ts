@@ -1,6 +1,6 @@
 import { parseCreateTable } from "@skein/mysql";
 import { expect, test } from "vitest";
-import { meetingKeyRisks, orderedKeysOf } from "./key-order.ts";
+import { keyOrderRisks, orderedKeysOf } from "./key-order.ts";
 
 const key = (name: string, column: string, parent: string, rule: string) =>
   `CONSTRAINT ${name} FOREIGN KEY (${column}) REFERENCES ${parent} (id) ON DELETE ${rule}`;
@@ -14,7 +14,7 @@ function risks(userRule: string, postColumn: string, postsKey: string, goByName:
     ].map((text) => parseCreateTable(`CREATE TABLE ${text}`, { flavor: "mysql", schema: "d" }));
   const there = tables(postsKey);
   const keys = tables("a").flatMap((table, at) => orderedKeysOf(table, there[at] ?? table));
-  return meetingKeyRisks(keys, goByName).map(({ detail }) => detail);
+  return keyOrderRisks(keys, { target: { isTiDB: false }, logsCascades: { source: false, target: !goByName } }).map(({ detail }) => detail);
 }
 
 test.each([

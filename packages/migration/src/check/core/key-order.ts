@@ -35,12 +35,18 @@ export function orderedKeysOf(source: TableDefinition, target: TableDefinition):
 
 const actionOf = (rule: string): string => (rule === "CASCADE" || rule === "SET NULL" ? rule : "RESTRICT");
 
-/** One warning for each parent whose deletes depend on an order that the target may not share. `goByName`: both servers use InnoDB's. */
-export function meetingKeyRisks(keys: readonly OrderedKey[], goByName: boolean): CodedError[] {
+interface Servers {
+  readonly target: { readonly isTiDB: boolean };
+  /** Those that log their cascades run the keys themselves. */
+  readonly logsCascades: Readonly<Record<"source" | "target", boolean>>;
+}
+
+/** One warning for each parent whose deletes depend on an order that the target may not share. A copy does not keep the keys' age. */
+export function keyOrderRisks(keys: readonly OrderedKey[], { target, logsCascades }: Servers): CodedError[] {
+  const goByName = !logsCascades.source && !logsCascades.target && !target.isTiDB;
   const byParent = Map.groupBy(keys, ({ parent }) => parent);
-  // By age, `keyOrderRisks` reports two keys of one table, which takes no other table's definition and so also serves the prechecks.
-  const isSwapped = ({ sortName: one, child }: OrderedKey, { sortName: other, child: otherChild }: OrderedKey) =>
-    goByName ? one.source < other.source !== one.target < other.target : child !== otherChild;
+  const isSwapped = ({ sortName: one }: OrderedKey, { sortName: other }: OrderedKey) =>
+    !goByName || one.source < other.source !== one.target < other.target;
   return [...byParent].flatMap(([parent, own]) => {
     if (own.length < 2 || (goByName && own.every(({ sortName }) => sortName.source === sortName.target))) return [];
     const paths = own.flatMap((first) => reachedBy(first, byParent).map((last) => ({ first, last })));

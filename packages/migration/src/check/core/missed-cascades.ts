@@ -61,21 +61,6 @@ export function memberCascadeRisks({ schema, name, columns, foreignKeys }: Table
   ];
 }
 
-/**
- * InnoDB follows foreign keys in the order of their names, and MySQL's own cascades in the order of their creation, which a copy does not
- * keep. `isReplayed`: the target cascades by itself for replicated changes.
- */
-export function keyOrderRisks({ schema, name, foreignKeys }: TableDefinition, isReplayed: boolean): CodedError[] {
-  const effectOf = (rule?: string) => (isCascading([rule]) ? rule : "");
-  const byParent = Map.groupBy(foreignKeys, (key) => quoteTable(key.referencedSchema ?? schema, key.referencedTable));
-  return [...byParent].flatMap(([parent, keys]) => {
-    if (new Set(keys.map(({ onDelete }) => effectOf(onDelete))).size === 1) return [];
-    const reason = `may follow the foreign keys to ${parent} in another order, and their ON DELETE rules differ`;
-    const table = quoteTable(schema, name);
-    return isReplayed ? dmErrors.missedCascades([table, reason]) : dmErrors.writesMayDiffer([table, `it ${reason}`]);
-  });
-}
-
 /** For a source with such cascades. It logs the NULL that the parent's delete gives a row, and then the row's delete with the old value. */
 export function staleDeleteRisks(table: TableDefinition): CodedError[] {
   const getsNull = table.foreignKeys.some(({ onDelete }) => onDelete?.toUpperCase() === "SET NULL");

@@ -18,8 +18,6 @@ import {
   type TableDefinition,
 } from "@skein/mysql";
 import type { FilterRisks } from "../../check/core/filter-risks.ts";
-import { meetingKeyRisks, type OrderedKey, orderedKeysOf } from "../../check/core/key-order.ts";
-import { missedCascadeRisks } from "../../check/core/missed-cascades.ts";
 import { memberRisks } from "../../check/core/value-risks.ts";
 import { readRoutedSchemas, schemaRisks } from "../../check/schema-defaults.ts";
 import { type Migration, tableRisks } from "../../check/table-risks.ts";
@@ -32,14 +30,13 @@ import type { TableFilter } from "../../filter/core/table-filter.ts";
 import { mayRead } from "../../live/servers.ts";
 import { tableName } from "../../shard/core/group.ts";
 import { bytesOf, textOf } from "../../target/core/meta-tables.ts";
-import { readForeignKeys } from "../../target/foreign-keys.ts";
 import type { Target } from "../../target/target.ts";
 import type { SyncStatus } from "../../unit.ts";
 import type { PlaceName } from "../ddl/core/written-statement.ts";
-import { updatingParents } from "../rows/core/foreign-key-roles.ts";
 import { keyOf } from "../rows/core/table-key.ts";
 import type { Tables } from "../tables/tables.ts";
 import { misreadColumns } from "./core/misread-columns.ts";
+import { KeyGuard } from "./key-guard.ts";
 import type { RowWarnings } from "./row-warnings.ts";
 import { StallAlarm } from "./stall-alarm.ts";
 import { warnOfUnloggedTables } from "./unlogged-tables.ts";
@@ -85,16 +82,8 @@ export class DefinitionGuard {
   /** Those that the target can hold. */
   readonly #sequences = new Map<string, PlaceName>();
   readonly #myisamTables = new Map<string, PlaceName>();
-  /** By parent: a statement that renames or drops it changes their foreign keys without naming them. */
-  readonly #children = new Map<string, Map<string, PlaceName>>();
-  /** By child, as `updatingParents` lists them. */
-  readonly #updatingParents = new Map<string, readonly string[]>();
-  /** By child. */
-  readonly #orderedKeys = new Map<string, readonly OrderedKey[]>();
-  #areKeysUnjudged = false;
-  #orderWarnings: readonly CodedError[] = [];
+  readonly #keys = new KeyGuard();
   #targetWarnings: readonly CodedError[] = [];
-  #cascadeWarnings: readonly CodedError[] = [];
   /** One mark for all schemas, since one query reads them. */
   #schemasMark: object | null = {};
   #schemaWarnings: readonly CodedError[] = [];
@@ -127,8 +116,7 @@ export class DefinitionGuard {
     for (const { schema, name } of places) {
       const key = keyOf(schema, name);
       for (const tables of [this.#marked, this.#known]) tables.set(key, { schema, name });
-      for (const [childKey, child] of this.#children.get(key) ?? []) this.#marked.set(childKey, { ...child });
-      this.#children.delete(key);
+      for (const child of this.#keys.takeChildren({ schema, name })) this.#marked.set(keyOf(child.schema, child.name), { ...child });
     }
   }
 
@@ -151,13 +139,7 @@ export class DefinitionGuard {
   /** Certain differences come before possible ones. `altered` are the tables whose rows are still to be compared; null if unknown. */
   status(altered: readonly PlaceName[] | null): Pick<SyncStatus, "warnings" | "uncomparedTables"> {
     const all = [...this.#warned].sort(([a], [b]) => (a < b ? -1 : 1)).flatMap(([, { warnings }]) => warnings);
-    const possible = [
-      ...this.#rowWarnings.all,
-      ...this.#targetWarnings,
-      ...this.#cascadeWarnings,
-      ...this.#orderWarnings,
-      ...this.#schemaWarnings,
-    ];
+    const possible = [...this.#rowWarnings.all, ...this.#targetWarnings, ...this.#keys.warnings, ...this.#schemaWarnings];
     const isCertain = (warning: CodedError): boolean => dmErrors.definitionDiffers.is(warning);
     const others = (altered ?? []).filter(({ schema, name }) => !this.#marked.has(keyOf(schema, name)));
     return {
@@ -257,31 +239,27 @@ export class DefinitionGuard {
     await this.#untilApplied(replication, end, signal);
     await using target = await this.#connect("target", signal);
     const targetLogsCascades = await logsCascades(target, signal);
-    const missed = !hasCascades && targetLogsCascades ? await this.#missedCascades(replication, target, signal) : [];
-    this.#logNew(this.#cascadeWarnings, missed);
-    this.#cascadeWarnings = missed;
-    for (const { place, shown } of read) {
-      if (shown === null) this.#updatingParents.delete(keyOf(place.schema, place.name));
-      else this.#updatingParents.set(keyOf(place.schema, place.name), updatingParents(shown.definition));
-    }
+    for (const { place, shown } of read) this.#keys.noteRead(place, shown?.definition ?? null);
     const migration: Migration = {
       source,
       target,
       logsCascades: { source: hasCascades, target: targetLogsCascades },
       replication: {
         isMigrated: (schema, table) => replication.tables.isWanted(schema, table),
-        cascadesUpdates: (table) => this.#updatingParents.values().some((parents) => parents.includes(table)),
+        cascadesUpdates: (table) => this.#keys.cascadesUpdates(table),
         definitionOf: replication.tracked,
         filterRisks: replication.filterRisks,
       },
     };
+    const keyWarnings = this.#keys.warnings;
+    await this.#keys.judgeCascades(migration, () => this.#writtenTables(replication), replication.foldName, signal);
     for (const { place, mark, shown: found, isHidden } of read) {
       const key = keyOf(place.schema, place.name);
       // A statement that was under way when the table was read may have shown it to be an online tool's.
       const shown = replication.tables.isWanted(place.schema, place.name) ? found : null;
       if (this.#marked.get(key) !== mark) continue;
       const isLeft = shown === null && !isHidden && (await this.#isLeftOver(replication, place, target, signal));
-      const { warnings, keys } = shown === null ? { warnings: [], keys: [] } : await findingsOf(migration, replication, shown, signal);
+      const { warnings, there } = shown === null ? { warnings: [], there: null } : await findingsOf(migration, replication, shown, signal);
       if (isLeft) warnings.push(dmErrors.definitionDiffers([quoteTable(place.schema, place.name), [leftOver]]));
       if (this.#marked.get(key) !== mark) continue;
       this.#marked.delete(key);
@@ -289,29 +267,17 @@ export class DefinitionGuard {
         this.warn(`hidden ${key}`, () => dmErrors.hiddenTable([quoteTable(place.schema, place.name)]));
       else this.#rowWarnings.withdraw(`hidden ${key}`);
       if (shown === null) this.#known.delete(key);
-      for (const { referencedSchema, referencedTable } of shown?.definition.foreignKeys ?? []) {
-        const parent = keyOf(referencedSchema ?? place.schema, referencedTable);
-        this.#children.set(parent, (this.#children.get(parent) ?? new Map<string, PlaceName>()).set(key, place));
-      }
+      this.#keys.noteCompared(place, shown?.definition ?? null, there);
       this.#note(place, warnings);
-      this.#areKeysUnjudged ||= JSON.stringify(this.#orderedKeys.get(key) ?? []) !== JSON.stringify(keys);
-      if (keys.length === 0) this.#orderedKeys.delete(key);
-      else this.#orderedKeys.set(key, keys);
     }
-    if (this.#areKeysUnjudged) this.#judgeKeyOrder(!hasCascades && !targetLogsCascades && !target.isTiDB);
+    this.#keys.judgeOrder(migration);
+    this.#logNew(keyWarnings, this.#keys.warnings);
     if (schemas === null) return;
     const warnings = await schemaRisks(target, schemas, replication.target.metaSchema, replication.foldName, signal, textOf);
     if (this.#schemasMark !== schemasMark) return;
     this.#schemasMark = null;
     this.#logNew(this.#schemaWarnings, warnings);
     this.#schemaWarnings = warnings;
-  }
-
-  #judgeKeyOrder(goByName: boolean): void {
-    const warnings = meetingKeyRisks([...this.#orderedKeys.values()].flat(), goByName);
-    this.#logNew(this.#orderWarnings, warnings);
-    this.#orderWarnings = warnings;
-    this.#areKeysUnjudged = false;
   }
 
   /** For a table that the source does not show. */
@@ -322,13 +288,6 @@ export class DefinitionGuard {
     if ((await showTable(target, { schema: route.schema, name: route.table }, signal)) === null) return false;
     const others = this.#known.values().filter((other) => other.schema !== schema || other.name !== name);
     return !others.some((other) => foldName(tableName(router.route(other.schema, other.name))) === foldName(tableName(route)));
-  }
-
-  async #missedCascades(replication: Replication, target: Connection, signal: AbortSignal): Promise<CodedError[]> {
-    const { foldName } = replication;
-    const written = new Set([...this.#writtenTables(replication)].map(foldName));
-    const keys = await readForeignKeys(target, (schema, table) => foldName(quoteTable(schema, table)), signal);
-    return missedCascadeRisks(keys.filter(({ parent }) => written.has(parent)));
   }
 
   async #untilApplied({ hasApplied }: Replication, end: Position, signal: AbortSignal): Promise<void> {
@@ -404,18 +363,18 @@ async function findingsOf(
   { tracked, ...names }: Replication,
   own: Shown,
   signal: AbortSignal,
-): Promise<{ readonly warnings: CodedError[]; readonly keys: readonly OrderedKey[] }> {
+): Promise<{ readonly warnings: CodedError[]; readonly there: TableDefinition | null }> {
   const { target } = migration;
   const { schema, name } = own.definition;
   if (tableKind(own.definition) === "sequence" && !takesSequences(target))
-    return { warnings: [dmErrors.sequenceOmitted([quoteTable(schema, name)])], keys: [] };
+    return { warnings: [dmErrors.sequenceOmitted([quoteTable(schema, name)])], there: null };
   const { there, warning } = await compareDefinition(own, target, names, signal);
   const warnings = warning === null ? [] : [warning];
   const misread = misreadColumns(tracked(schema, name) ?? own.definition, own.definition, own.flavor);
   if (misread.length > 0) warnings.push(dmErrors.outdatedStructure([quoteTable(schema, name), misread.join(", ")]));
   for (const { column, value } of names.router.route(schema, name).extracted)
     if (value === "") warnings.push(dmErrors.emptyExtract([quoteTable(schema, name), column]));
-  if (there === null) return { warnings, keys: [] };
+  if (there === null) return { warnings, there };
   warnings.push(...(await tableRisks(own.definition, there, migration, signal)), ...memberRisks(own.definition, there));
-  return { warnings, keys: orderedKeysOf(own.definition, there) };
+  return { warnings, there };
 }

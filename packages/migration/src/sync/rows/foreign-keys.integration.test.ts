@@ -1,7 +1,9 @@
 /** Foreign keys whose parents or cascades the target does not get as the source had them. */
 import { type DatabaseServer, startMariadb, startMysql } from "@skein/servers";
 import { expect, test } from "vitest";
+import { checkTask } from "../../check/check-task.ts";
 import type { SubtaskConfig } from "../../config/subtask-config.ts";
+import { testSubtask } from "../../testing/subtask.ts";
 import { catchUp, doubtsOf, prepare, warningsOf } from "../testing/history.ts";
 import { mariadb, mysql, mysql8, other, useLeanServers } from "../testing/lean-servers.ts";
 import { expectEqual, world } from "../testing/running-unit.ts";
@@ -160,5 +162,7 @@ test("foreign keys whose order decides a delete are reported if a server does no
   const reports = async (...pair: [typeof mysql, typeof mysql]) =>
     (await warningsOf(await prepare(...pair, { copied, logged: "DO 0" }))).filter(({ detail }) => detail.includes("another order"));
   expect(await reports(mysql, other)).toMatchObject([{ code: 26166 }]);
+  expect((await checkTask(world, [testSubtask(mysql, other, { mode: "full" })], {})).text).toContain("code=26166");
   expect(await reports(mariadb, other)).toEqual([]);
+  expect((await checkTask(world, [testSubtask(mariadb, other, { mode: "full" })], {})).text).not.toContain("code=26166");
 });

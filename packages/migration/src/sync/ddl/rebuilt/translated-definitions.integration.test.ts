@@ -283,8 +283,8 @@ test("two foreign keys to one parent are reported if their order decides a delet
   const copied = `CREATE TABLE p (id INT PRIMARY KEY); ${table(keys("CASCADE"))}; CREATE TABLE u (${keys("RESTRICT")})`;
   const warnings = async (source: DatabaseServer, target: DatabaseServer) =>
     await doubtsOf(await prepare(source, target, { copied, logged: "DO 0" }));
-  expect(await warnings(mysql8, mysql9)).toMatchObject([{ code: 26133 }]);
-  expect(await warnings(mysql9, mariadb)).toMatchObject([{ code: 26135 }]);
+  expect(await warnings(mysql8, mysql9)).toMatchObject([{ code: 26166 }]);
+  expect(await warnings(mysql9, mariadb)).toMatchObject([{ code: 26166 }]);
   expect(await warnings(mysql8, mariadb)).toEqual([]);
 });
 
