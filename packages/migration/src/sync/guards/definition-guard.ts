@@ -47,7 +47,7 @@ export interface Replication extends TargetNames {
   readonly filter: TableFilter;
   /** Other sources may write to the same schemas. */
   readonly sharesSchemas: (signal: AbortSignal) => Promise<boolean>;
-  readonly tables: Pick<Tables, "isWanted" | "hasLoggedCascades">;
+  readonly tables: Pick<Tables, "isWanted" | "hasLoggedCascades" | "witness" | "forgetWitnessed">;
   /** The structure that rows are read with now. Null if none is known yet, or if shards wait. */
   readonly tracked: (schema: string, table: string) => TableDefinition | null;
   readonly filterRisks: FilterRisks;
@@ -116,6 +116,7 @@ export class DefinitionGuard {
     for (const { schema, name } of places) {
       const key = keyOf(schema, name);
       for (const tables of [this.#marked, this.#known]) tables.set(key, { schema, name });
+      this.#replication?.tables.forgetWitnessed({ schema, name });
       for (const child of this.#keys.takeChildren({ schema, name })) this.#marked.set(keyOf(child.schema, child.name), { ...child });
     }
   }
@@ -267,6 +268,7 @@ export class DefinitionGuard {
         this.warn(`hidden ${key}`, () => dmErrors.hiddenTable([quoteTable(place.schema, place.name)]));
       else this.#rowWarnings.withdraw(`hidden ${key}`);
       if (shown === null) this.#known.delete(key);
+      else replication.tables.witness(shown.definition);
       this.#keys.noteCompared(place, shown?.definition ?? null, there);
       this.#note(place, warnings);
     }

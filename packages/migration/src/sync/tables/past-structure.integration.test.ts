@@ -4,7 +4,7 @@ import { expect, test } from "vitest";
 import { endpointOf } from "../../endpoint.ts";
 import { testSubtask } from "../../testing/subtask.ts";
 import { catchUp, check, prepare } from "../testing/history.ts";
-import { expectEqual, start, synced, world } from "../testing/running-unit.ts";
+import { comparedWarnings, expectEqual, start, synced, world } from "../testing/running-unit.ts";
 
 test.each([
   ["mariadb", "FULL", startMariadb, null],
@@ -154,4 +154,24 @@ test("later statements may spell names with capitals that the source ignores", a
     "CREATE TABLE t (v VARCHAR(9)); INSERT t VALUES ('é'); ALTER DATABASE D CHARSET utf8mb4",
   ])
     await expect(check(source, target, { copied, logged: `INSERT Users VALUES (1, 'é', 'b'); ${later}` }), later).resolves.toBeUndefined();
+});
+
+test("a task without a copy knows its tables once it has caught up, even those that it has had no rows for", async () => {
+  await using source = await startMariadb(world, { settings: { "binlog-row-metadata": "NO_LOG" } });
+  await using target = await startMariadb(world);
+  const copied = "CREATE TABLE t (id INT PRIMARY KEY, a INT, b INT, e ENUM('x','y')); CREATE TABLE u LIKE t; CREATE TABLE v LIKE t";
+  const config = await prepare(source, target, { copied, logged: "DO 0" });
+  const running = start(config);
+  try {
+    await synced(running, config);
+    expect(await comparedWarnings(running)).toEqual([]);
+    await source.sql("DROP TABLE d.u; CREATE TABLE d.u (n INT PRIMARY KEY)");
+    await synced(running, config);
+  } finally {
+    await running.kill();
+  }
+  await source.sql(`USE d; INSERT t VALUES (1, 10, 20, 'x'); ALTER TABLE t MODIFY b INT AFTER id; INSERT u VALUES (1);
+    INSERT v VALUES (1, 10, 20, 'x'); ALTER TABLE v MODIFY e ENUM('y','x')`);
+  await catchUp(config);
+  expect(await expectEqual(source, target, "d")).toBe(3);
 });

@@ -107,6 +107,8 @@ export class Tables {
   readonly #states = new Map<string, TableState>();
   /** Structures that were read and are not in the checkpoint yet. */
   readonly #unsaved = new Map<string, TableDefinition>();
+  /** See `witness`. They are not in the checkpoint yet either. */
+  readonly #witnessed = new Map<string, TableDefinition>();
   /** The keys of the tables that rows were read for, each with the last `markWritten` before that. */
   readonly #written = new Map<string, number>();
   /** A key that is joined anew has to be hashed anew. */
@@ -267,9 +269,26 @@ export class Tables {
       .filter(({ schema, name }) => this.isWanted(schema, name));
   }
 
+  /**
+   * The source has shown this structure at a position that replication has reached, and no statement has named the table since. A task
+   * without a copy would otherwise have to work it out at the table's first change, when the source may have moved on.
+   */
+  witness(definition: TableDefinition): void {
+    const { copy, shards, saved, tracker } = this.#options;
+    const { schema, name } = definition;
+    if (copy !== null || shards !== null || saved.has(keyOf(schema, name)) || tracker.table(schema, name) !== undefined) return;
+    this.#witnessed.set(keyOf(schema, name), definition);
+  }
+
+  /** Call before a statement changes the table. */
+  forgetWitnessed({ schema, name }: PlaceName): void {
+    this.#witnessed.delete(keyOf(schema, name));
+  }
+
   /** The structures that a checkpoint has to keep from now on. */
   takeUnsaved(): TableDefinition[] {
-    const unsaved = [...this.#unsaved.values()];
+    const unsaved = [...new Map([...this.#witnessed, ...this.#unsaved]).values()];
+    this.#witnessed.clear();
     this.#unsaved.clear();
     return unsaved;
   }
@@ -415,7 +434,8 @@ export class Tables {
 
   #known(schema: string, table: string): TableDefinition | null {
     const saved = this.#options.saved.get(keyOf(schema, table));
-    return saved === undefined ? (this.#options.copy?.table(schema, table)?.definition ?? null) : saved;
+    if (saved !== undefined) return saved;
+    return this.#options.copy?.table(schema, table)?.definition ?? this.#witnessed.get(keyOf(schema, table)) ?? null;
   }
 
   async #adopt(definition: TableDefinition, signal: AbortSignal): Promise<void> {
