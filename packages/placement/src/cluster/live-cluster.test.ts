@@ -136,6 +136,13 @@ describe("regions", () => {
     expect(cluster.store(1)?.regionSize ?? 96).toBe(96);
   });
 
+  test("an unmeasured region keeps its count of keys when its peers change", () => {
+    const cluster = new LiveCluster(() => 0);
+    cluster.heartbeat({ ...region(1, "", ""), approximateKeys: 5000 });
+    cluster.heartbeat(region(1, "", "", { confVer: 2, size: 0 }));
+    expect(cluster.region(1)?.approximateKeys).toBe(5000);
+  });
+
   test("an unmeasured region keeps its number of keys too", () => {
     const cluster = new LiveCluster(() => 0);
     const keysAfter = (size: number, approximateKeys: number) => {

@@ -193,7 +193,7 @@ export class LiveCluster implements ClusterView {
       if (view.term > 0 && view.term < origin.term) throw pdErrors.regionStale([regionText(meta), regionText(metaOf(origin))]);
       return this.#takeState(origin, view);
     }
-    const record = recordOf(view.approximateSize === 0 && origin !== undefined ? { ...view, approximateSize: origin.sizeMib } : view);
+    const record = recordOf(view, origin);
     checkShape(record, meta);
     const isRecreated = record.version === 1 && record.confVer === 1 && (record.start !== "" || record.end !== "");
     const overlaps = this.#regions.overlaps(record.start, record.end);

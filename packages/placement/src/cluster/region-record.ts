@@ -46,7 +46,8 @@ export class RegionRecord {
   }
 }
 
-export function recordOf(view: RegionView): RegionRecord {
+/** `earlier` gives the size and the count of keys if the view has none. */
+export function recordOf(view: RegionView, earlier?: RegionRecord): RegionRecord {
   const record = new RegionRecord();
   const { meta } = view;
   record.id = meta.id;
@@ -62,6 +63,8 @@ export function recordOf(view: RegionView): RegionRecord {
     peers[at * peerStride + 2] = peerRoles.indexOf(peer.role) | (peer.isWitness ? witnessBit : 0);
   });
   record.peers = peers;
+  record.sizeMib = earlier?.sizeMib ?? 0;
+  record.approximateKeys = earlier?.approximateKeys ?? 0;
   takeState(record, view);
   return record;
 }
