@@ -19,9 +19,16 @@ function parseText(text: string, file: string): Table {
   } catch (error) {
     const [message = ""] = (error instanceof Error ? error.message : String(error)).replace(/^Invalid TOML document: /, "").split("\n");
     const line = error instanceof TomlError ? { line: error.line } : {};
-    const hint = error instanceof TomlError ? oddSignHint(text, error.line) : "";
+    const hint = error instanceof TomlError ? oddSignHint(text, error.line) || bareValueHint(text, error.line) : "";
     throw new ConfigError([{ file, ...line, path: "", kind: "syntax", message: `${message}${hint}` }]);
   }
+}
+
+/** The value itself is not repeated, since it may be a password. */
+function bareValueHint(text: string, line: number): string {
+  const statement = text.split("\n")[line - 1] ?? "";
+  const key = /^\s*([\w.-]+)\s*=\s*[^\s"'[{#]/.exec(statement)?.[1];
+  return key === undefined || attempt(statement) !== null ? "" : `; ${key} needs a number, true, false, or text in quotes`;
 }
 
 /**

@@ -55,6 +55,11 @@ describe("parseYaml", () => {
   });
 });
 
+test("parseToml names the key of a bare word, but not the word", () => {
+  expect(() => parseToml("a = 1\npassword = secret", "f")).toThrow(/^f:2: [^;]*; password needs a number, true, false, or text in quotes$/);
+  expect(() => parseToml("a = 1\na = 2", "f")).toThrow(/^f:2: [^;]*$/);
+});
+
 test("parseToml reads tables, and whole numbers of any size", () => {
   expect(parseToml('a = 1\n[b]\nc = "x"', "f")).toEqual({ a: 1, b: { c: "x" } });
   expect(parseToml("a = 9223372036854775807\nb = 2", "f")).toEqual({ a: 9223372036854775807n, b: 2 });

@@ -155,7 +155,7 @@ function labelsOf({ value }: Given): Readonly<Record<string, string>> {
   if (!isRecord(labels)) return refuse("is not a table of labels, or zone=east,host=h1");
   for (const [name, label] of Object.entries(labels)) {
     if (!labelKey.test(name)) refuse(`has the label key ${JSON.stringify(name)}, which is not allowed`);
-    const hint = typeof label === "number" || typeof label === "boolean" ? `; write "${label}"` : "";
+    const hint = typeof label === "number" || typeof label === "boolean" ? "; put it in quotes" : "";
     if (typeof label !== "string" || !labelValue.test(label)) refuse(`has a value of ${name} that is not allowed${hint}`);
   }
   return labels as Readonly<Record<string, string>>;
