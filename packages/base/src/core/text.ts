@@ -41,6 +41,12 @@ export function decodePem(bytes: Uint8Array, file: string): string {
   return text;
 }
 
+/** For readers that take other encodings besides: UTF-16 with its byte-order mark becomes UTF-8, and other bytes stay as they are. */
+export function withoutUtf16(bytes: Uint8Array): Uint8Array {
+  const marked = markedEncoding(bytes);
+  return marked === null || marked === "UTF-32" ? bytes : new TextEncoder().encode(new TextDecoder(marked).decode(bytes));
+}
+
 function markedEncoding(bytes: Uint8Array): "utf-16le" | "utf-16be" | "UTF-32" | null {
   const [a, b, c, d] = bytes;
   if ((a === 0xff && b === 0xfe && c === 0 && d === 0) || (a === 0 && b === 0 && c === 0xfe && d === 0xff)) return "UTF-32";

@@ -1,5 +1,6 @@
 /** Changes to a user's ini file that keep its comments and layout. */
 import { isUtf8 } from "node:buffer";
+import { withoutUtf16 } from "@skein/base";
 import { type Ini, type IniEntry, type IniSection, parseIni, sameName } from "../config/ini.ts";
 
 export interface FileContent {
@@ -11,8 +12,14 @@ export type Settings = Readonly<Record<string, string | number | undefined>>;
 
 const lineEnds = /(?<=\n|\r(?!\n))/;
 
-/** A file of a running node that is not UTF-8 is GBK, or has other bytes only in comments. */
-const textOf = ({ bytes }: FileContent) => new TextDecoder(isUtf8(bytes) ? "utf-8" : "gb18030").decode(bytes);
+/** Lines are cut and added as bytes, so a file in UTF-16 is changed as one in UTF-8. */
+const bytesOf = ({ bytes }: FileContent) => withoutUtf16(bytes);
+
+/** A file of a running node that is not Unicode is GBK, or has other bytes only in comments. */
+function textOf(file: FileContent): string {
+  const bytes = bytesOf(file);
+  return new TextDecoder(isUtf8(bytes) ? "utf-8" : "gb18030").decode(bytes);
+}
 
 export const iniOf = (file: FileContent): Ini => parseIni(textOf(file), file.path);
 
@@ -31,7 +38,7 @@ export function withValues(file: FileContent, change: (entry: IniEntry) => strin
 export function withoutSections(file: FileContent, isUnwanted: (section: IniSection) => boolean): FileContent {
   const unwanted = iniOf(file).sections.filter(isUnwanted);
   const numbers = new Set(unwanted.flatMap(({ line, entries }) => [line, ...entries.map((entry) => entry.line)]));
-  const lines = Buffer.from(file.bytes).toString("latin1").split(lineEnds);
+  const lines = Buffer.from(bytesOf(file)).toString("latin1").split(lineEnds);
   return { path: file.path, bytes: Buffer.from(lines.filter((_, index) => !numbers.has(index + 1)).join(""), "latin1") };
 }
 
@@ -47,6 +54,6 @@ export function withLines(file: FileContent, lines: readonly string[]): FileCont
   const end = before.includes("\r\n") ? "\r\n" : "\n";
   const added = (/(^|[\r\n])$/.test(before) ? "" : end) + lines.map((line) => line + end).join("");
   // A file must not mix two encodings.
-  const kept = /^\p{ASCII}*$/u.test(added) ? file.bytes : Buffer.from(before);
+  const kept = /^\p{ASCII}*$/u.test(added) ? bytesOf(file) : Buffer.from(before);
   return { path: file.path, bytes: Buffer.concat([kept, Buffer.from(added)]) };
 }

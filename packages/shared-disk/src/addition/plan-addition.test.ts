@@ -96,6 +96,13 @@ test("a running node's file keeps its bytes: GBK, CRLF and a last line without a
   expect(Buffer.from(named(ownFiles, "dm.ini").bytes).toString()).toMatch(/^#注释\r\n/);
 });
 
+test("a running node's file in UTF-16 gets the new section in UTF-8", async () => {
+  const edit = (content: string) =>
+    content.startsWith("[mal_inst") ? Buffer.from(`\ufeff${content}`, "utf16le").toString("latin1") : content;
+  const changedMal = async (given: Parameters<typeof plan>[0]) => contentOf(named((await plan(given)).peerFiles.get(1), "dmmal.ini"));
+  expect(await changedMal({ edit })).toBe(await changedMal({}));
+});
+
 test("a removed node's seqno, redo log and sections are taken over", async () => {
   const edit = (content: string) => (content.startsWith("[mal_inst") ? content + malSection(1, "10.9.9.9") : content);
   const { seqno, logStatement, peerFiles } = await plan({ seqnos: [0, 2], logSeqnos: [0, 1, 2], host: "10.0.2.200", edit });

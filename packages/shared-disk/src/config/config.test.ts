@@ -46,6 +46,12 @@ test("GBK is ignored in comments, and read in values only if a setting names it"
   await expect(read("a = \xd6\xd0")).rejects.toThrow("a.ini:1: not UTF-8; for GBK, set DM_INI_ENCODING=GBK");
 });
 
+test("UTF-16 with a byte-order mark is read in both orders", async () => {
+  const little = Buffer.from("\ufeffa = 中\r\n", "utf16le");
+  for (const bytes of [little, Buffer.from(little).swap16()])
+    expect((await readIni(testTool(withFile(bytes.toString("latin1"))), "a.ini")).top.required("A")).toBe("中");
+});
+
 test("the longest whole prefix maps a path", () => {
   const map = pathMapper({ DM_PATH_MAP: "/a=/x,/a/b/=/y" });
   expect(["/a", "/a/b/c", "/a/bc", "/ab"].map(map)).toEqual(["/x", "/y/c", "/x/bc", "/ab"]);

@@ -1,5 +1,5 @@
 import { isUtf8 } from "node:buffer";
-import { causeText, isRecord } from "@skein/base";
+import { causeText, isRecord, withoutUtf16 } from "@skein/base";
 import { errors } from "../errors.ts";
 import type { Environment } from "../text.ts";
 import { type Ini, parseIni } from "./ini.ts";
@@ -13,9 +13,10 @@ export async function readIni(tool: Tool, path: string): Promise<Ini> {
 
 /** Bytes that cannot be decoded become U+FFFD, which is harmless in a comment; parsers refuse it elsewhere. */
 export async function readUserText(tool: Tool, path: string, limitBytes = fileBytesMax): Promise<string> {
-  const bytes = await tool.world.disk.readFile(path, { limitBytes }).catch((error: unknown) => {
+  const read = await tool.world.disk.readFile(path, { limitBytes }).catch((error: unknown) => {
     throw isRecord(error) && error["code"] === "ENOENT" ? errors.notFound(path) : errors.cannotOpen(path, causeText(error));
   });
+  const bytes = withoutUtf16(read);
   // The tools write UTF-8 whatever the setting, and must be able to read their own files.
   return new TextDecoder(namesGbk(tool.terminal.env) && !isUtf8(bytes) ? "gb18030" : "utf-8").decode(bytes);
 }
