@@ -71,6 +71,6 @@ export const storeErrors = {
   badDataDir: server(
     72306,
     (path: string, why: string) => `the data folder ${path} cannot be used: ${why}`,
-    "Check that the folder exists, belongs to this user, and has room.",
+    "Check that the folder exists, can be written by this user, and has room.",
   ),
 };

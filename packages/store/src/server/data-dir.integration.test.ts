@@ -39,6 +39,14 @@ test("two processes cannot use one folder", async () => {
   expect(await codeOf(open(path))).toBe(storeErrors.dataDirLocked.code);
 });
 
+test("a lock file that cannot be written is not blamed on another process", async () => {
+  const path = await folder();
+  expect(await codeOf(open(path))).toBe(0);
+  await rm(join(path, "db", "LOCK"));
+  await mkdir(join(path, "db", "LOCK"));
+  expect(await codeOf(open(path))).toBe(storeErrors.badDataDir.code);
+});
+
 test("another program's folder is left untouched", async () => {
   const path = await folder();
   await mkdir(join(path, "raft-engine"));

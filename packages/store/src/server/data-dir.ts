@@ -135,7 +135,7 @@ async function checkMarker(world: World, path: string, enableTtl: boolean): Prom
 
 function isLocked(error: unknown): boolean {
   for (let each: unknown = error; each instanceof Error; each = each.cause)
-    if ((each as { readonly code?: unknown }).code === "LEVEL_LOCKED" || /lock/i.test(each.message)) return true;
+    if ((each as { readonly code?: unknown }).code === "LEVEL_LOCKED") return true;
   return false;
 }
 
