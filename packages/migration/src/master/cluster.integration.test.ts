@@ -160,6 +160,14 @@ describe("one master, two workers", () => {
     const again = await service.OperateSource({ op: "StartSource", config: [sourceYaml()] });
     expect(again["msg"]).toContain("[code=46007:");
 
+    const second = sourceYaml().replace("src-1", "src-2");
+    await service.OperateSource({ op: "StartSource", config: [second] });
+    expect(await service.CheckTask({ task: taskYaml().replace("src-1", "src-2") })).toMatchObject({
+      result: true,
+      msg: expect.stringContaining("[src-2] are not bound to a worker"),
+    });
+    await service.OperateSource({ op: "StopSource", sourceID: ["src-2"] });
+
     // Errors of the task's file carry the class of the master.
     for (const method of ["CheckTask", "StartTask"] as const)
       expect((await service[method]({ task: "name: t1\nfoo: 1\n" }))["msg"]).toMatch(

@@ -143,10 +143,12 @@ export function taskFileCommands(
           ...subtasksIn(leader),
           signal,
         });
-        // It still passes, since the file may be meant for `update-task`.
+        // It still passes, since the file may be meant for `update-task`, or for a worker that is yet to start.
         const present = sourcesOfTask(leader.state, task.name);
         const exists = ready.every(({ sourceId }) => present.includes(sourceId));
         const notes = exists ? [`task ${task.name} exists, so start-task would refuse it: use update-task, or stop-task first`] : [];
+        const unbound = ready.map(({ sourceId }) => sourceId).filter((source) => workerOf(leader.state, source) === null);
+        if (unbound.length > 0) notes.push(`start-task would refuse it for now: ${dmErrors.sourcesNotBound([unbound.toSorted()]).detail}`);
         return { result: outcome.passed, msg: [...task.warnings, ...notes, outcome.text].join("; ") };
       },
       {},
