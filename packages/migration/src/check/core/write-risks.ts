@@ -65,7 +65,7 @@ function hashLimits(key: IndexDefinition, table: TableDefinition): string[] {
   return overlongParts(key, table).flatMap(({ part: { column, prefixLength }, column: { type } }) => {
     if (hasCoarseSortKey(type.collation ?? "")) return [`key ${key.name} no longer ignores letter case in ${column}`];
     // A sort key is up to some tens of times as long as its text, and must fit into a packet.
-    const isLong = prefixLength === undefined && (type.name === "mediumtext" || type.name === "longtext");
+    const isLong = prefixLength === undefined && typeFacts[type.name].family === "text" && (typeFacts[type.name].bytesMax ?? 0) > 2 ** 20;
     return isLong ? [`key ${key.name} fails if ${column} has a few megabytes, unless max_allowed_packet is raised`] : [];
   });
 }

@@ -54,8 +54,8 @@ export function columnForm(types: readonly ColumnType[], hasJsonTypes = true): C
   if (are("text") && share(charsetOf)) return { ...text(charset), isOrdered: share(({ collation }) => collation) };
   if (!types.every(hasKnownText)) return printed;
   // Where letter case counts, replication would not find the row by the UUID's own spelling.
-  const ignoresCase = types.every(({ name, collation }) => name === "uuid" || collation?.endsWith("_ci") === true);
-  return types.some(({ name }) => name === "uuid") && !isSameType && ignoresCase ? uuidOrText : { ...printed, fromLog: loggedText };
+  const ignoresCase = types.every((type) => isUuid(type) || type.collation?.endsWith("_ci") === true);
+  return types.some(isUuid) && !isSameType && ignoresCase ? uuidOrText : { ...printed, fromLog: loggedText };
 }
 
 const plainNumber = /^-?\d+(?:\.\d+)?(?:e[-+]?\d+)?$/;
@@ -152,9 +152,11 @@ function nameTheirValues(members: readonly string[]): boolean {
   );
 }
 
+const isUuid = ({ name }: ColumnType): boolean => typeFacts[name].packed?.notation === "uuid";
+
 function loggedText(value: Value, type: ColumnType): ByteString {
   const logged = Buffer.from(String(value), "latin1");
-  if (type.name === "uuid") return logged.toString("hex").replace(/^(.{8})(.{4})(.{4})(.{4})/, "$1-$2-$3-$4-");
+  if (isUuid(type)) return logged.toString("hex").replace(/^(.{8})(.{4})(.{4})(.{4})/, "$1-$2-$3-$4-");
   return type.charset === "latin1" && type.members === undefined ? bytesOf(decodeText(logged, "latin1")) : String(value);
 }
 
