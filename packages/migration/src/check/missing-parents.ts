@@ -4,7 +4,7 @@ import { type Connection, type ForeignKeyDefinition, quoteTable, quoteText, type
 import { dmErrors } from "../errors.ts";
 import { textLiteral } from "../target/core/meta-tables.ts";
 
-/** `keys` are those of the source's table `own` whose parents are not migrated. */
+/** `keys` are those of the source's table `own` whose parents may not have been migrated. */
 export async function missingParentRisks(
   target: Pick<Connection, "mode" | "query">,
   own: TableDefinition,

@@ -31,7 +31,7 @@ import { bytesOf } from "../target/core/meta-tables.ts";
 import { shownTable, tableText } from "../target/core/shown-table.ts";
 import { showCreateTable } from "../target/show-create.ts";
 import { nullWhenClosed } from "../target/target-errors.ts";
-import { keyCollationDifferences, readKeyCollations } from "./key-collations.ts";
+import { keyCollationDifferences, keyCollationDoubts, readKeyCollations } from "./key-collations.ts";
 
 export interface Shown {
   readonly flavor: Connection["flavor"];
@@ -46,6 +46,8 @@ export interface ComparedDefinition {
   /** The target's table, without the columns that a route fills. Null if it has none. */
   readonly there: TableDefinition | null;
   readonly warning: CodedError | null;
+  /** What the definitions leave open. */
+  readonly doubts: readonly CodedError[];
 }
 
 /** How the source's tables and collations are called in the target. */
@@ -64,7 +66,8 @@ export async function compareDefinition(
   const differs = (differences: readonly string[]) => dmErrors.definitionDiffers([quoteTable(schema, name), differences]);
   const route = router.route(schema, name);
   const other = await showTable(target, { schema: route.schema, name: route.table }, signal);
-  if (other === null) return { there: null, warning: differs([`${quoteTable(route.schema, route.table)} is missing or unreadable`]) };
+  if (other === null)
+    return { there: null, warning: differs([`${quoteTable(route.schema, route.table)} is missing or unreadable`]), doubts: [] };
   const there = withoutExtracted(other.definition, route);
   // The old side may have several that MySQL replaces by the same one.
   const formerCollations = former?.filter((collation) => other.text.includes(collation));
@@ -84,7 +87,8 @@ export async function compareDefinition(
   // Each family sorts keys by its own rules.
   if (differences.length === 0 && own.flavor === target.flavor && !target.isTiDB)
     differences.push(...keyOrderDifferences(own.text, other.text));
-  return { there, warning: differences.length === 0 ? null : differs(differences) };
+  const doubts = own.flavor === "mysql" && own.keyCollations === null ? keyCollationDoubts(own.definition, other.keyCollations) : [];
+  return { there, warning: differences.length === 0 ? null : differs(differences), doubts };
 }
 
 function withRoutedSequences({ flavor, text, definition }: Shown, router: Router): TableDefinition {

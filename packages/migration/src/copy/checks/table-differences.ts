@@ -2,6 +2,7 @@
 import type { CodedError, Logger } from "@skein/base";
 import { type Connection, isRowStart, quoteTable, type TableDefinition } from "@skein/mysql";
 import { memberRisks } from "../../check/core/value-risks.ts";
+import { missingParentRisks } from "../../check/missing-parents.ts";
 import { definitionRisks } from "../../check/table-risks.ts";
 import { compareDefinition, type Shown, showTable } from "../../compare/definitions.ts";
 import { dmErrors } from "../../errors.ts";
@@ -20,11 +21,14 @@ export async function tableDifferences(
   const names = { router, foldName: nameFolding(await readServerDefaults(target, signal)) };
   for (const own of tables) {
     const { definition, flavor } = own;
-    const { there, warning } = await target.readTables((connection) => compareDefinition(own, connection, names, signal), signal);
+    const { there, warning, doubts } = await target.readTables((connection) => compareDefinition(own, connection, names, signal), signal);
     // Servers print the engine. A dump's definition without one leaves that and other defaults to the target.
     if (warning !== null && definition.engine !== undefined) warnings.push(warning);
     if (there === null) continue;
-    risks.push(...(await definitionRisks(definition, there, flavor, target, signal)), ...memberRisks(definition, there));
+    risks.push(...(await definitionRisks(definition, there, flavor, target, signal)), ...memberRisks(definition, there), ...doubts);
+    const { foreignKeys } = definition;
+    if (foreignKeys.length > 0)
+      risks.push(...(await target.readTables((server) => missingParentRisks(server, definition, foreignKeys, there, signal), signal)));
     const start = there.columns.find((column) => isRowStart(column) && column.type.name === "bigint");
     if (start === undefined) continue;
     const name = quoteTable(definition.schema, definition.name);
