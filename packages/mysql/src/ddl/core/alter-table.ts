@@ -3,7 +3,7 @@
  * changed ones in place, then added and moved ones in the order written), then keys, then table options.
  */
 import type { ColumnDefinition, ForeignKeyDefinition, IndexDefinition, IndexPart, TableDefinition } from "../../core/table.ts";
-import { isStringType } from "../../core/type-facts.ts";
+import { isSizedType, isStringType } from "../../core/type-facts.ts";
 import type { AlterChange, ColumnSpec, Position } from "./ast.ts";
 import { charsetOfCollation } from "./collations.ts";
 import { canonicalDefault } from "./default-value.ts";
@@ -60,10 +60,12 @@ export function alterTable(table: TableDefinition, changes: readonly AlterChange
   );
   let hasNewTimestamp = false;
   const built = (change: AlterChange, spec: ColumnSpec, old?: ColumnDefinition): ColumnDefinition => {
-    const inPrimaryKey = newPrimary.has(spec.name.toLowerCase()) || (old !== undefined && oldPrimary.has(old.name.toLowerCase()));
+    const name = spec.name.toLowerCase();
+    const wasInPrimary = old === undefined ? gone.has(name) && oldPrimary.has(name) : oldPrimary.has(old.name.toLowerCase());
+    const inPrimaryKey = newPrimary.has(name) || wasInPrimary;
     const earlier = old === undefined ? draft.columns : draft.columns.slice(0, draft.columns.indexOf(old));
     const firstTimestamp =
-      !hasNewTimestamp && !earlier.some(({ name, type }) => type.name === "timestamp" && !gone.has(name.toLowerCase()));
+      !hasNewTimestamp && !earlier.some((each) => each.type.name === "timestamp" && !gone.has(each.name.toLowerCase()));
     hasNewTimestamp ||= spec.type.name === "timestamp";
     const result = buildColumn(spec, draft, context, { inPrimaryKey, firstTimestamp });
     ofColumns.set(change, result.constraints);
@@ -274,12 +276,17 @@ function keepKeys(draft: Draft, context: BuildContext, changes: readonly AlterCh
         parts.push(part);
         continue;
       }
-      if (columns.gone.has(part.column.toLowerCase())) continue;
+      const name = part.column;
+      const isGone = columns.gone.has(name.toLowerCase());
+      // Keys find their columns by name, so one that is dropped and added at once stays in them, with the length that it had.
+      if (isGone && !changes.some((change) => change.kind === "addColumn" && sameName(change.column.name, name))) continue;
       const column =
         findColumn(draft.columns, newName(part.column)) ??
         refuse("unknownKeyColumn", part.column, `key ${index.name} lost its column ${part.column}`);
       const fitted: Mutable<IndexPart> = { ...part, column: column.name };
-      if (columns.replaced.has(part.column.toLowerCase())) {
+      const oldType = isGone ? findColumn(columns.oldColumns, name)?.type : undefined;
+      if (oldType?.length !== undefined && isSizedType(oldType.name)) fitted.prefixLength ??= oldType.length;
+      if (isGone || columns.replaced.has(name.toLowerCase())) {
         fitPrefix(fitted, column.type, index.kind, context);
         if (fitted.prefixLength === undefined) implicitPrefix(fitted, column.type, index.kind, context);
       }

@@ -87,3 +87,7 @@ alter table k6 force
 alter table k6 order by a
 alter table k6 add z int, algorithm=inplace, lock=none
 alter table k6 add z9 int, auto_increment=100, comment='c', max_rows=1000
+create table again (id int primary key, e int, k int, s varchar(9), unique x (e, k), key y (s), key z (k, s(3)))
+alter table again drop e, add e int
+alter table again drop s, add s varchar(20)
+alter table again drop id, add id int first
