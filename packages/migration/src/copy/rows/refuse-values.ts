@@ -10,6 +10,7 @@ import {
 } from "@skein/mysql";
 import { dmErrors } from "../../errors.ts";
 import { hasLongTimestamps } from "../../sync/ddl/server-defaults.ts";
+import { becomesOther } from "../../target/core/converted-values.ts";
 import { textOf } from "../../target/core/meta-tables.ts";
 import { changesValue, hasHiddenDigits, replacesNull, shortTimestampMax, valuesNotHeld } from "../../target/core/strictness.ts";
 import type { CopyRun, CopyTable } from "../copy-run.ts";
@@ -34,6 +35,7 @@ export function refusingValues(run: CopyRun, table: CopyTable, place: TargetTabl
   const check = rowCheck(fields, place.definition, (column, there) => [
     ...familyChecks(run, name)(column, there),
     ...floatChecks(column, there, name),
+    ...conversionChecks(column, there, name),
   ]);
   if (check === null) return batches;
   return (async function* () {
@@ -114,6 +116,11 @@ function typeChecks(column: ColumnDefinition, there: ColumnDefinition): ValueChe
     ...(changes === null ? [] : [valueCheck(/^/, changes, errorOf)]),
     ...(column.nullable && replacesNull(column, there) ? [valueCheck(/NULL|null/, (value) => value === null, errorOf)] : []),
   ];
+}
+
+function conversionChecks(column: ColumnDefinition, there: ColumnDefinition, table: string): ValueCheck[] {
+  const converts = there.generated === undefined ? becomesOther(column.type, there.type) : null;
+  return converts === null ? [] : [valueCheck(/^/, converts, (value) => dmErrors.valueChanged([there.name, `${value} of ${table}`]))];
 }
 
 /** Even a column of the same type may not hold the values. `lostDigits` would scan the table once more for each. */

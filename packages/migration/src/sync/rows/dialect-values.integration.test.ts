@@ -199,3 +199,20 @@ test("old rows get the document null in a JSON NOT NULL column that MySQL adds",
   const logged = "ALTER TABLE t ADD j JSON NOT NULL FIRST, RENAME TO u; UPDATE u SET n = 4 WHERE n = 1; DELETE FROM u WHERE n = 2";
   for (const source of [mysql8, mysql9]) expect(await reportedDifferences(source, mariadb11, { copied, logged })).toEqual([]);
 });
+
+test.each([
+  ["VARCHAR(9)", "CHAR(9)", "' a'", "'a '"],
+  ["VARBINARY(2)", "BINARY(2)", "'ab'", "'a'"],
+  ["INT", "YEAR", "2005", "5"],
+  ["INT", "ENUM('5','2')", "2", "1"],
+  ["VARCHAR(9)", "ENUM('é','b')", "'é'", "'B'"],
+  ["DATETIME", "TIME", "NULL", "'2024-01-01 10:00:00'"],
+])("a %s that a %s of the target would convert stops a copy, a load and replication", async (own, there, kept, changed) => {
+  const table = (type: string) => `CREATE TABLE t (id INT PRIMARY KEY, v ${type}) CHARSET utf8mb4 COLLATE utf8mb4_general_ci`;
+  const [prepared, copied] = [table(there), `${table(own)}; INSERT t VALUES (1, ${kept})`];
+  await check(mariadb10, mysql8, { prepared, copied, logged: `INSERT t VALUES (2, ${kept})` });
+  const refused = `INSERT t VALUES (2, ${changed})`;
+  await check(mariadb10, mysql8, { prepared, copied, logged: refused, stopsWith: 36104 });
+  await check(mariadb10, mysql8, { prepared, copied: `${copied}; ${refused}`, logged: "DO 0", stopsWith: 36104 });
+  await expect(dumpAndLoad(mariadb10, mysql8, `${copied}; ${refused}`, prepared)).rejects.toMatchObject({ code: 36104 });
+});

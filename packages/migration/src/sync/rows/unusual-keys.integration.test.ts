@@ -49,11 +49,6 @@ describe.each(["mariadb", "mysql"])("rows are found in %s although it pads, trim
   const noPad = family === "mysql" ? "utf8mb4_0900_bin" : "utf8mb4_nopad_bin";
   test.each([
     ["BINARY(2)", "BINARY(4)", "seq"],
-    ["VARBINARY(4)", "BINARY(4)", "seq"],
-    ["VARCHAR(4)", "BINARY(4)", "seq"],
-    ["VARBINARY(4)", `CHAR(4) COLLATE ${noPad}`, "CONCAT(seq, '  ')"],
-    ["VARCHAR(4)", `CHAR(4) COLLATE ${noPad}`, "CONCAT(seq, '  ')"],
-    ["VARCHAR(4) CHARSET utf16", `CHAR(4) COLLATE ${noPad}`, "CONCAT(seq, '† ')"],
     ["DECIMAL(4,1)", "FLOAT", "seq + 0.1"],
   ])("from %s to %s", async (own, there, value) => {
     const tables = (type: string) => `CREATE TABLE t (k ${type} PRIMARY KEY, v INT); CREATE TABLE keyless (k ${type}, v INT);`;
@@ -64,6 +59,27 @@ describe.each(["mariadb", "mysql"])("rows are found in %s although it pads, trim
       copied: `${tables(own)} INSERT t SELECT ${value}, seq FROM seq_1_to_50; INSERT keyless SELECT * FROM t`,
       logged: changes("t") + changes("keyless"),
     });
+    await catchUp(config);
+    for (const table of ["t", "keyless"])
+      expect(await target.sql(`SELECT v FROM d.${table} ORDER BY v`)).toEqual([{ v: "0" }, { v: "50" }]);
+  });
+
+  // The task refuses to write such values, so the user has moved them, as before an incremental task.
+  test.each([
+    ["VARBINARY(4)", "BINARY(4)", ""],
+    ["VARCHAR(4)", "BINARY(4)", ""],
+    ["VARBINARY(4)", `CHAR(4) COLLATE ${noPad}`, "  "],
+    ["VARCHAR(4)", `CHAR(4) COLLATE ${noPad}`, "  "],
+    ["VARCHAR(4) CHARSET utf16", `CHAR(4) COLLATE ${noPad}`, "† "],
+  ])("which it got as %s into %s", async (own, there, end) => {
+    const tables = (type: string) => `CREATE TABLE t (k ${type} PRIMARY KEY, v INT); CREATE TABLE keyless (k ${type}, v INT);`;
+    const values = Array.from({ length: 50 }, (_, at) => `('${at + 1}${end}', ${at + 1})`).join();
+    const rows = `INSERT t VALUES ${values}; INSERT keyless SELECT * FROM t;`;
+    const changes = (table: string) => `DELETE FROM ${table} WHERE v < 49; UPDATE ${table} SET k = 'four', v = 0 WHERE v = 49;`;
+    const target = targetNamed(family);
+    const logged = `SET sql_log_bin = 0; ${rows} SET sql_log_bin = 1; ${changes("t")} ${changes("keyless")}`;
+    const config = await prepare(mariadb, target, { prepared: tables(there), copied: tables(own), logged });
+    await target.sql(`USE d; ${rows}`);
     await catchUp(config);
     for (const table of ["t", "keyless"])
       expect(await target.sql(`SELECT v FROM d.${table} ORDER BY v`)).toEqual([{ v: "0" }, { v: "50" }]);

@@ -57,6 +57,18 @@ test.each([
   ["VARCHAR(9)", "VARCHAR(3)", "ab ", "abc "],
   ["TEXT CHARSET utf8mb4", "VARCHAR(2)", "\xf0\x9f\x98\x80\n", "\xf0\x9f\x98\x80a\n"],
   ["VARCHAR(9) CHARSET utf16", "VARCHAR(2)", "\0a\0 ", "\0a\0 \0 "],
+  ["TEXT", "TINYTEXT", `${"a".repeat(254)} `, `${"a".repeat(255)} `],
+  ["VARCHAR(9)", "CHAR(9)", " a", "a "],
+  ["VARCHAR(9) CHARSET utf16", "CHAR(9)", "\x20\x20", "\0a\0 "],
+  ["VARBINARY(2)", "BINARY(2)", "ab", "a"],
+  ["INT", "YEAR", 2005, 5],
+  ["VARCHAR(9)", "YEAR", "0000", "0"],
+  ["INT", "ENUM('5','2')", 2, 1],
+  ["INT", "SET('5','2')", 2, 3],
+  ["VARCHAR(9) CHARSET latin1", "ENUM('é','b')", "\xe9", "B"],
+  ["VARCHAR(9)", "SET('a','b')", "b,a", "3"],
+  ["DATETIME", "TIME", null, "2024-01-01 10:00:00"],
+  ["TIME", "DATETIME", null, "10:00:00"],
   ["DOUBLE", "FLOAT", 0.5, 1.23456789012],
 ])("what %s holds and %s would cut is reported", (source, target, kept, changed) => {
   const changes = changesValue(table(`a ${source}`).columns[0] as ColumnDefinition, table(`a ${target}`).columns[0] as ColumnDefinition);

@@ -15,6 +15,7 @@ import {
   type Value,
 } from "@skein/mysql";
 import type { ExtractedValue } from "../../filter/core/router.ts";
+import { becomesOther } from "./converted-values.ts";
 
 /** Zero dates, 31 February and id 0 are data in both. */
 export const lenientMode = "NO_AUTO_VALUE_ON_ZERO,ALLOW_INVALID_DATES";
@@ -195,11 +196,13 @@ function bytesMax({ name, length }: ColumnType): number {
 }
 
 /**
- * Whether the target's column would drop a part of a number or of a time, or the white space at the end of a text: servers do that without an error under strict rules, too.
- * Null if it never does.
+ * Whether the target's column would convert a value, or drop a part of a number, of a time or of a text's white space: servers do that
+ * without an error under strict rules, too. Null if it never does.
  */
 export function changesValue({ type: own }: ColumnDefinition, { type: there }: ColumnDefinition): ((value: Value) => boolean) | null {
   const family = typeFacts[there.name].family;
+  const converts = becomesOther(own, there);
+  if (converts !== null) return converts;
   if (family === "float") return roundsAsFloat(own, there);
   if (typeFacts[own.name].family === "text" && family === "integer") return (value) => value !== null && !plainInteger.test(String(value));
   if (cutsWhiteSpace(own, there)) return (value) => endsInExcessSpace(String(value ?? ""), own, there);
@@ -213,7 +216,6 @@ export function changesValue({ type: own }: ColumnDefinition, { type: there }: C
   return isClock(there.name) ? fractionBeyond(there.decimals ?? 0, own.decimals ?? 0) : null;
 }
 
-/** A CHAR is not meant to keep any. */
 export function cutsWhiteSpace(own: ColumnType, there: ColumnType): boolean {
   return typeFacts[own.name].family === "text" && there.name === "varchar" && !takesText(own, there);
 }

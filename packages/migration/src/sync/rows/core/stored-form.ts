@@ -1,8 +1,7 @@
 /** Some columns store another value than they are given, so a row is only found by what the target has made of it. */
 import { type ColumnType, typeFacts, type Value } from "@skein/mysql";
+import { spaceOf } from "../../../target/core/converted-values.ts";
 import { padsOtherwise } from "../../../target/core/strictness.ts";
-
-const wideSpaces: Readonly<Record<string, string>> = { ucs2: "\0 ", utf16: "\0 ", utf16le: " \0", utf32: "\0\0\0 " };
 
 /** Null if the type `there` stores the values of `own` as they are, or compares them as if it did. */
 export function storedForm(own: ColumnType, there: ColumnType): ((value: Value) => Value) | null {
@@ -13,7 +12,7 @@ export function storedForm(own: ColumnType, there: ColumnType): ((value: Value) 
   if (typeFacts[there.name].padding === "zeros")
     return (value) => (typeof value === "string" ? value.padEnd(there.length ?? 1, "\0") : value);
   if (family !== "text" && family !== "bytes") return null;
-  const space = wideSpaces[own.charset ?? ""] ?? " ";
+  const space = spaceOf(own);
   return (value) => (typeof value === "string" ? withoutTrailing(space, value) : value);
 }
 
