@@ -1,9 +1,9 @@
 /** The closest match for a misspelt word; null if nothing is close. */
-export function nearestWord(word: string, known: Iterable<string>): string | null {
+export function nearestWord(word: string, known: Iterable<string>, editsMax = Math.max(1, Math.floor(word.length / 3))): string | null {
   const plain = (text: string) => text.toLowerCase().replaceAll("_", "-");
   const given = plain(word);
   let best: string | null = null;
-  let bestDistance = Math.max(1, Math.floor(given.length / 3)) + 1;
+  let bestDistance = editsMax + 1;
   for (const each of known) {
     const distance = editDistance(given, plain(each), bestDistance);
     if (distance < bestDistance) [best, bestDistance] = [each, distance];

@@ -46,6 +46,13 @@ test("GBK is ignored in comments, and read in values only if a setting names it"
   await expect(read("a = \xd6\xd0")).rejects.toThrow("a.ini:1: not UTF-8; for GBK, set DM_INI_ENCODING=GBK");
 });
 
+test("a key that is one slip away from a missing one is reported once", async () => {
+  const tool = testTool(withFile("EXTENT_SIZE = 1\nPAGE_SZIE = 16\nLOG_PATH1 = /a"));
+  const { top } = await readIni(tool, "a.ini");
+  for (const key of ["PAGE_SIZE", "PAGE_SIZE", "LOG_PATH", "LOG_SIZE"]) expect(top.optional(key)).toBeUndefined();
+  expect(tool.output()).toBe("warning: a.ini:2: PAGE_SZIE is ignored; did you mean PAGE_SIZE?\n");
+});
+
 test("UTF-16 with a byte-order mark is read in both orders", async () => {
   const little = Buffer.from("\ufeffa = 中\r\n", "utf16le");
   for (const bytes of [little, Buffer.from(little).swap16()])

@@ -1,4 +1,5 @@
 /** The grammar of all configuration files. Names ignore letter case; sections and keys may repeat, and their order counts. */
+import { nearestWord } from "@skein/base";
 import { type DscError, errors } from "../errors.ts";
 import { type Text, text } from "../text.ts";
 
@@ -23,11 +24,13 @@ export interface IntegerRange {
   readonly default?: number;
 }
 
+type Warn = (warning: Text) => void;
+
 export const portRange = { min: 1024, max: 65534 } as const;
 export const nodeCountMax = 8;
 
-export function parseIni(content: string, file: string): Ini {
-  const top = new IniSection(file, "", 1);
+export function parseIni(content: string, file: string, warn?: Warn): Ini {
+  const top = new IniSection(file, "", 1, warn);
   const sections: IniSection[] = [];
   for (const [index, raw] of content.split(/\r\n?|\n/).entries()) {
     const line = raw.replace(/^\s*\/\/.*|(^|\s)#.*/s, "").trim();
@@ -40,7 +43,7 @@ export function parseIni(content: string, file: string): Ini {
       );
     const [, name] = /^\[([^\]]+)\](?:#.*)?$/.exec(line) ?? [];
     const [, key, value = ""] = /^([^\s=[]+)\s*=\s*(.*)$/.exec(line) ?? [];
-    if (name !== undefined) sections.push(new IniSection(file, name.trim(), index + 1));
+    if (name !== undefined) sections.push(new IniSection(file, name.trim(), index + 1, warn));
     else if (key !== undefined) (sections.at(-1) ?? top).entries.push({ key: key.toUpperCase(), value, line: index + 1 });
     else throw errors.badIni(place, text("expected KEY = VALUE or [SECTION]", "应为 KEY = VALUE 或 [SECTION]"));
   }
@@ -58,15 +61,20 @@ export class IniSection {
   readonly name: string;
   readonly line: number;
   readonly entries: IniEntry[] = [];
+  readonly #warn: Warn | undefined;
+  readonly #missed = new Set<string>();
 
-  constructor(file: string, name: string, line: number) {
+  constructor(file: string, name: string, line: number, warn?: Warn) {
+    this.#warn = warn;
     this.file = file;
     this.name = name;
     this.line = line;
   }
 
   all(key: string): string[] {
-    return this.entries.filter((entry) => entry.key === key).map((entry) => entry.value);
+    const values = this.entries.filter((entry) => entry.key === key).map((entry) => entry.value);
+    if (values.length === 0) this.#warnOfMisspelling(key);
+    return values;
   }
 
   optional(key: string): string | undefined {
@@ -138,6 +146,20 @@ export class IniSection {
   problem(key: string, what: Text): DscError {
     const subject = this.name === "" ? key : `[${this.name}] ${key}`;
     return errors.badIni(this.#placeOf(key), text(`${subject} ${what.en}`, `${subject} ${what.zh}`));
+  }
+
+  /** DM has hundreds of keys that mean nothing here, so only one that is a single slip away from a missing key counts. */
+  #warnOfMisspelling(missing: string): void {
+    if (this.#warn === undefined || this.#missed.has(missing)) return;
+    this.#missed.add(missing);
+    const unnumbered = (key: string) => key.replaceAll(/\d/g, "");
+    const others = this.entries.flatMap(({ key }) => (unnumbered(key) === unnumbered(missing) ? [] : key));
+    const given = nearestWord(missing, others, 1);
+    if (given === null) return;
+    const place = this.#placeOf(given);
+    this.#warn(
+      text(`warning: ${place}: ${given} is ignored; did you mean ${missing}?`, `警告：${place}：${given} 已被忽略，是否应为 ${missing}？`),
+    );
   }
 
   #placeOf(key: string): string {

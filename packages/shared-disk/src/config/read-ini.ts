@@ -8,7 +8,7 @@ import type { Tool } from "./tool.ts";
 const fileBytesMax = 1024 * 1024;
 
 export async function readIni(tool: Tool, path: string): Promise<Ini> {
-  return parseIni(await readUserText(tool, path), path);
+  return parseIni(await readUserText(tool, path), path, (warning) => tool.terminal.stderr(`${warning[tool.language]}\n`));
 }
 
 /** Bytes that cannot be decoded become U+FFFD, which is harmless in a comment; parsers refuse it elsewhere. */
