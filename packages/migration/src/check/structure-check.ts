@@ -106,7 +106,7 @@ export async function structureProblems(
     const begun = continues ? await begunTables(source, target, signal) : null;
     for (const name of continues ? await otherSourcesTables(source, target, signal) : []) continued.add(name);
     const hasCascades = await logsCascades(connection, signal);
-    if (replicates && !hasCascades && targetLogsCascades) {
+    if (subtask.mode !== "dump" && !hasCascades && targetLogsCascades) {
       links.push(...deleteLinks(definitions));
       problems.push(...paddedCascadeRisks(definitions).map(warning));
     }
@@ -123,7 +123,8 @@ export async function structureProblems(
       source: connection,
       target,
       logsCascades: { source: hasCascades, target: targetLogsCascades },
-      replication: replicates ? { isMigrated, cascadesUpdates: (table: string) => updating.has(table), definitionOf, filterRisks } : null,
+      definitionOf,
+      replication: replicates ? { isMigrated, cascadesUpdates: (table: string) => updating.has(table), filterRisks } : null,
     };
     const keys: OrderedKey[] = [];
     for (const [index, own] of routed.entries()) {
@@ -147,7 +148,7 @@ export async function structureProblems(
       if (there !== null) prepared.set(quoteTable(schema, table), own.route);
       const isBegun = begun?.has(quoteTable(own.schema, own.table)) === true;
       if (isBegun) continued.add(quoteTable(schema, table));
-      const crossing = there !== null && replicates ? crossShardCascades(own.definition, there, selection.router) : [];
+      const crossing = there !== null && subtask.mode !== "dump" ? crossShardCascades(own.definition, there, selection.router) : [];
       const risks = [
         ...crossing.map((cascade) => dmErrors.definitionDiffers([quoteTable(own.schema, own.table), [cascade]])),
         ...(await tableRisks(own.definition, there, migration, signal)),

@@ -24,6 +24,8 @@ export interface Migration {
   readonly target: Connection;
   /** Which servers log their cascades, since they do not leave them to InnoDB. */
   readonly logsCascades: Readonly<Record<"source" | "target", boolean>>;
+  /** Of another source table; null if it is not known. */
+  readonly definitionOf: (schema: string, table: string) => TableDefinition | null;
   /** Null for a task that does not replicate. */
   readonly replication: Replication | null;
 }
@@ -32,8 +34,6 @@ interface Replication {
   readonly isMigrated: (schema: string, table: string) => boolean;
   /** Whether the updates of a table, by its quoted name, cascade into a migrated one. */
   readonly cascadesUpdates: (table: string) => boolean;
-  /** Of another source table; null if it is not known. */
-  readonly definitionOf: (schema: string, table: string) => TableDefinition | null;
   readonly filterRisks: FilterRisks;
 }
 
@@ -49,6 +49,7 @@ export async function tableRisks(
     ...(await definitionRisks(own, there, source.flavor, target, signal)),
     ...versionRisks(own, there, source, target),
     ...(losesJsonTypes(source, target) ? jsonRisks(own, there) : []),
+    ...otherCascadeRisks(own, there, migration),
     ...(replication === null ? [] : replicationRisks(own, there, migration, replication)),
     ...(there === null ? [] : await missingParentRisks(target, own, keysToOutside(own, migration), there, signal)),
   ];
@@ -82,23 +83,31 @@ export async function definitionRisks(
   ];
 }
 
+/** Cascades that the target runs differently: for replicated changes, and in any task for the user's own after the switch. */
+function otherCascadeRisks(own: TableDefinition, there: TableDefinition | null, migration: Migration): CodedError[] {
+  const { source, target, logsCascades, definitionOf } = migration;
+  if (logsCascades.source) return [];
+  const cascadesInMysqlInnodb = target.flavor === "mysql" && !target.isTiDB && !logsCascades.target;
+  return [
+    ...shallowCascadeRisks(own, there, target.flavor),
+    ...(logsCascades.target ? memberCascadeRisks(own) : []),
+    ...(source.flavor === "mysql" && target.flavor === "mariadb" ? unpaddedCharRisks(own, definitionOf) : []),
+    ...(source.flavor === "mariadb" && cascadesInMysqlInnodb ? fullTextRisks(there ?? own) : []),
+  ];
+}
+
 function replicationRisks(
   own: TableDefinition,
   there: TableDefinition | null,
   { source, target, logsCascades }: Migration,
-  { isMigrated, cascadesUpdates, definitionOf, filterRisks }: Replication,
+  { isMigrated, cascadesUpdates, filterRisks }: Replication,
 ): CodedError[] {
   const risks = [...unloggedRisks(own, there, source), ...filterRisks(own, there, logsCascades.source)];
   if (logsCascades.source) return [...staleDeleteRisks(own), ...risks];
-  const cascadesInMysqlInnodb = target.flavor === "mysql" && !target.isTiDB && !logsCascades.target;
   return [
     ...cascadeRisks(own, isMigrated),
-    ...shallowCascadeRisks(own, there, target.flavor),
     ...checkedKeyRisks(own, isMigrated, cascadesUpdates),
-    ...(logsCascades.target ? memberCascadeRisks(own) : []),
     ...(target.flavor === "mariadb" ? virtualIndexRisks(there ?? own) : []),
-    ...(source.flavor === "mysql" && target.flavor === "mariadb" ? unpaddedCharRisks(own, definitionOf) : []),
-    ...(source.flavor === "mariadb" && cascadesInMysqlInnodb ? fullTextRisks(there ?? own) : []),
     ...risks,
   ];
 }

@@ -170,7 +170,7 @@ export const commonErrors = {
   missedCascades: check(
     26133,
     (tables: string, reason: string) =>
-      `rows of ${tables}, or their children, may differ in the target after the source changes their parents: this MySQL ${reason}`,
+      `rows of ${tables}, or their children, may differ in the target once their parents change: this MySQL ${reason}`,
     "Please restart the target with `innodb_native_foreign_keys = ON`. If the task has already replicated such changes, then run `validation repair --all-rows`.",
   ),
   switchedChecks: check(

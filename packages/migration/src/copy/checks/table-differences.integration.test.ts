@@ -2,6 +2,7 @@
 import { mkdtempDisposable } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { expect, test } from "vitest";
+import { checkTask } from "../../check/check-task.ts";
 import { prepare } from "../../sync/testing/history.ts";
 import { mysql, mysql8, useLeanServers } from "../../sync/testing/lean-servers.ts";
 import { never, world } from "../../sync/testing/running-unit.ts";
@@ -12,8 +13,8 @@ import { createLoadUnit } from "../dump/load-unit.ts";
 
 useLeanServers("mysql", "mysql8");
 
-/** The details of 26135. The table `ignored` is not migrated. */
-async function writeRisks(mode: "full" | "load", sql: string): Promise<string[]> {
+/** The details of the warnings with this code. The table `ignored` is not migrated. */
+async function writeRisks(mode: "full" | "load", sql: string, wanted = 26135): Promise<string[]> {
   await prepare(mysql8, mysql, { copied: "DO 0", logged: sql });
   await mysql.sql("DROP DATABASE dm_meta");
   await using folder = await mkdtempDisposable(`${tmpdir()}/skein-risks-`);
@@ -28,7 +29,7 @@ async function writeRisks(mode: "full" | "load", sql: string): Promise<string[]>
   await unit.run(never);
   const status = unit.status();
   if (status.kind !== "Load") throw new Error(`the unit is ${status.kind}`);
-  return (status.load.warnings ?? []).flatMap(({ code, detail }) => (code === 26135 ? detail : []));
+  return (status.load.warnings ?? []).flatMap(({ code, detail }) => (code === wanted ? detail : []));
 }
 
 test.each(["full", "load"] as const)("%s names the foreign keys whose parent the target lacks", async (mode) => {
@@ -43,4 +44,12 @@ test("a load names the keys whose collation its dump does not tell", async () =>
     CREATE TABLE numbers (a INT, UNIQUE ((a + 1)))`;
   expect(await writeRisks("load", sql)).toEqual([expect.stringMatching(/`d`.`open`.*compare by utf8mb4_0900_ai_ci/)]);
   expect(await writeRisks("full", sql)).toEqual([]);
+});
+
+test("cascades that MySQL 9 may skip are named before a copy and after a load", async () => {
+  const tree = "CREATE TABLE t (id INT PRIMARY KEY, p INT, FOREIGN KEY (p) REFERENCES t (id) ON DELETE CASCADE)";
+  expect(await writeRisks("load", tree, 26133)).toEqual([expect.stringContaining("rows of `d`.`t`")]);
+  const checked = async (mode: "full" | "dump") => (await checkTask(world, [testSubtask(mysql8, mysql, { mode })], {})).text;
+  expect(await checked("full")).toContain("code=26133");
+  expect(await checked("dump")).not.toContain("code=26133");
 });

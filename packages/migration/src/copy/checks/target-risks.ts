@@ -3,6 +3,8 @@
 import type { CodedError } from "@skein/base";
 import { quoteTable, type ServerFlavor, type TableDefinition } from "@skein/mysql";
 import { collationRisks, collationsOf } from "../../check/core/collation-risks.ts";
+import { keyOrderRisks, orderedKeysOf } from "../../check/core/key-order.ts";
+import { deleteLinks, memberCascadeRisks, missedCascadeRisks, paddedCascadeRisks } from "../../check/core/missed-cascades.ts";
 import { storageRisks } from "../../check/core/storage-risks.ts";
 import { routeSchemas, schemaRisks } from "../../check/schema-defaults.ts";
 import { writtenTableRisks } from "../../check/target-contents.ts";
@@ -13,7 +15,8 @@ import { nameFolding, readServerDefaults } from "../../sync/ddl/server-defaults.
 import { textOf } from "../../target/core/meta-tables.ts";
 import { storeWarning } from "../../target/row-warning-store.ts";
 import type { CopyRun } from "../copy-run.ts";
-import type { LoadedStructures } from "../dump/loaded-tables.ts";
+import type { LoadedStructures, LoadedTable } from "../dump/loaded-tables.ts";
+import { logsCascades } from "../source/source.ts";
 import { dialectOf } from "../tables/structures.ts";
 
 type Run = Pick<CopyRun, "world" | "config" | "target">;
@@ -29,7 +32,7 @@ export async function warnOfOtherWriters(run: Run, tables: Iterable<{ readonly r
   for (const risk of [...(isLast ? sameTables : []), ...programs]) await storeWarning(run, risk.detail, risk, signal);
 }
 
-/** The collations, storage options and database defaults of a dump that the target does not have. */
+/** The collations, storage options, database defaults and cascades of a dump that the target does not have. */
 export async function dumpRisks(
   { config, target, flavor }: Pick<Run, "config" | "target"> & { readonly flavor: ServerFlavor },
   { tables, schemas }: LoadedStructures,
@@ -48,6 +51,20 @@ export async function dumpRisks(
     ...(await schemaRisks(target, routed, config.metaSchema, fold, signal, textOf)),
     ...collationRisks(collations, [flavor], dialect, target.collations),
     ...(flavor === dialect ? [] : storageRisks(created, dialect)),
+    ...(await dumpedKeyRisks(target, [...tables.values()], signal)),
+  ];
+}
+
+/** A dump does not tell how its server ran foreign keys. Nearly all leave them to InnoDB. */
+async function dumpedKeyRisks(target: Run["target"], tables: readonly LoadedTable[], signal: AbortSignal): Promise<CodedError[]> {
+  const definitions = tables.map(({ definition }) => definition);
+  const runsKeys = await target.readTables((connection) => logsCascades(connection, signal), signal);
+  const keys = tables.flatMap(({ definition, place }) => orderedKeysOf(definition, { ...definition, schema: place.definition.schema }));
+  return [
+    ...(runsKeys
+      ? [...missedCascadeRisks(deleteLinks(definitions)), ...paddedCascadeRisks(definitions), ...definitions.flatMap(memberCascadeRisks)]
+      : []),
+    ...keyOrderRisks(keys, { target, logsCascades: { source: false, target: runsKeys } }),
   ];
 }
 

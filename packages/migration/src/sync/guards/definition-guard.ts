@@ -245,10 +245,10 @@ export class DefinitionGuard {
       source,
       target,
       logsCascades: { source: hasCascades, target: targetLogsCascades },
+      definitionOf: replication.tracked,
       replication: {
         isMigrated: (schema, table) => replication.tables.isWanted(schema, table),
         cascadesUpdates: (table) => this.#keys.cascadesUpdates(table),
-        definitionOf: replication.tracked,
         filterRisks: replication.filterRisks,
       },
     };
