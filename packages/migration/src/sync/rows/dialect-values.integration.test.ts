@@ -206,6 +206,7 @@ test.each([
   ["INT", "YEAR", "2005", "5"],
   ["INT", "ENUM('5','2')", "2", "1"],
   ["VARCHAR(9)", "ENUM('é','b')", "'é'", "'B'"],
+  ["ENUM('1','y')", "ENUM('x','y')", "'y'", "'1'"],
   ["DATETIME", "TIME", "NULL", "'2024-01-01 10:00:00'"],
 ])("a %s that a %s of the target would convert stops a copy, a load and replication", async (own, there, kept, changed) => {
   const table = (type: string) => `CREATE TABLE t (id INT PRIMARY KEY, v ${type}) CHARSET utf8mb4 COLLATE utf8mb4_general_ci`;

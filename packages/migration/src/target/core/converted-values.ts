@@ -14,12 +14,16 @@ export function becomesOther(own: ColumnType, there: ColumnType): ((value: Value
 }
 
 function conversionOf(own: ColumnType, there: ColumnType): ((value: string) => boolean) | null {
-  if (own.name === there.name) return null;
   const [from, to] = [typeFacts[own.name], typeFacts[there.name]];
+  if (from.family === "members" && to.family === "members") return namesOtherMember(own, there);
+  if (own.name === there.name) return null;
   // 5 becomes 2005.
   if (there.name === "year") return (value) => !/^\d{4}$/.test(value);
   if (from.family === "temporal" && to.family === "temporal") return from.hasDate === to.hasDate ? null : () => true;
   if (to.family === "members") return becomesMember(own, there);
+  if (from.family === "text" && to.family === "decimal") return (value) => /^[-+]?0\d/.test(value) || hasDigitsBeyond(value, there);
+  if (from.family === "text" && there.name === "date") return (value) => /[ T][\d:.]*[1-9]/.test(value);
+  if (from.family === "text" && to.hasClock === true) return (value) => hasDigitsBeyond(value, there);
   const isVariable = (from.family === "text" || from.family === "bytes") && from.padding === undefined;
   if (isVariable && to.padding === "spaces") return (value) => value.endsWith(spaceOf(own));
   if (isVariable && to.padding === "zeros") return (value) => value.length < (there.length ?? 1);
@@ -34,6 +38,19 @@ function becomesMember(own: ColumnType, { name, members = [] }: ColumnType): ((v
   if (family !== "text") return null;
   const named = (text: string) => (name === "enum" ? [text] : text === "" ? [] : text.split(","));
   return (value) => !named(textOf(value, own)).every((member) => members.includes(member));
+}
+
+/** Copies and replication have members in different charsets, so only those in ASCII are told apart. */
+function namesOtherMember(own: ColumnType, { members = [] }: ColumnType): ((value: string) => boolean) | null {
+  const lacking = new Set((own.members ?? []).filter((member) => /^[ ->@-~]+$/.test(member) && !members.includes(member)));
+  // Strict mode refuses the others by itself.
+  const isTaken = (member: string) => /^\d+$/.test(member) || members.some((each) => each.toLowerCase() === member.toLowerCase());
+  const taken = new Set(lacking.values().filter(isTaken));
+  return taken.size === 0 ? null : (value) => (own.name === "set" ? value.split(",") : [value]).some((member) => taken.has(member));
+}
+
+function hasDigitsBeyond(value: string, { decimals = 0 }: ColumnType): boolean {
+  return /[1-9]/.test(/\.(\d+)$/.exec(value)?.[1]?.slice(decimals) ?? "");
 }
 
 /** A TEXT cuts what exceeds its bytes, if that is white space. */
