@@ -106,6 +106,7 @@ export class LogReader {
   readonly #limits: HoldLimits;
   readonly #prepared = new Map<string, { readonly rows: readonly PreparedRows[]; readonly bytes: number }>();
   #isStopAsked = false;
+  #isWoken = false;
   #wakeUp: (() => void) | null = null;
   #file: string;
   #transaction: Transaction | null = null;
@@ -129,6 +130,12 @@ export class LogReader {
     this.#wakeUp?.();
   }
 
+  /** Has it write a checkpoint that has become due without an event. */
+  wake(): void {
+    this.#isWoken = true;
+    this.#wakeUp?.();
+  }
+
   /** Reads until it is asked to stop; then everything read is applied, and the checkpoint is exact. */
   async follow(signal: AbortSignal): Promise<void> {
     const { applier, progress } = this.#options;
@@ -140,6 +147,7 @@ export class LogReader {
       for (;;) {
         if (this.#isStopAsked && this.#transaction === null) break;
         const ready = await this.#either(next);
+        this.#isWoken = false;
         if (ready !== null) {
           if (ready.done === true) break;
           progress.blocker = null;
@@ -172,7 +180,7 @@ export class LogReader {
     const { applier } = this.#options;
     const called = Promise.withResolvers<null>();
     this.#wakeUp = () => called.resolve(null);
-    if (this.#isStopAsked && this.#transaction === null) return null;
+    if (this.#isWoken || (this.#isStopAsked && this.#transaction === null)) return null;
     // The batch in flight keeps the race and its result alive, so that result must not be the events.
     const waits: Promise<true | null>[] = [next.then(() => true), called.promise];
     // The checkpoint and the lag must be updated even if no further event arrives.

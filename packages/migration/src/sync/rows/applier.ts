@@ -52,6 +52,8 @@ export interface ApplierOptions {
   readonly beforeCheckpoint?: () => Promise<void>;
   /** Statements to include in the next checkpoint, which save table definitions. */
   readonly extraStatements: () => readonly string[];
+  /** Whether those must not wait for the checkpoint to move. */
+  readonly hasUrgentStatements?: () => boolean;
   /** The statement that advances a table's checkpoint row to this position. */
   readonly placeStatement: (table: SourceTable, place: TablePlace) => string;
   /** Null for a task without `shard-mode`. */
@@ -250,7 +252,7 @@ export class Applier {
 
   /** A batch is due to be written down, although nothing asks for it. */
   get isFlushDue(): boolean {
-    return this.#isOlderThan(this.#options.flushIntervalMs);
+    return this.#isOlderThan(this.#options.flushIntervalMs) || this.#options.hasUrgentStatements?.() === true;
   }
 
   /** Whether the checkpoint is behind, and was written at least this long ago. */

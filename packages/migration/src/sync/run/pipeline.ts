@@ -87,6 +87,7 @@ async function openTables(unit: UnitParts, run: Run, { eventFilter, expressionFi
     online,
     saved: run.structures.saved,
     copy: run.placedCopy,
+    onWitnessed: () => latest.reader?.wake(),
   });
   latest.reader = null;
   await shards?.enrol(tables, signal);
@@ -123,6 +124,7 @@ async function openRows(
     onRace: (plan) => doubts.raced(plan),
     beforeCheckpoint: () => warnings.saveNew(target, signal),
     extraStatements: () => tables.takeUnsaved().map((table) => structures.keepStatement(table, applier.applied)),
+    hasUrgentStatements: () => tables.hasWitnessed,
     placeStatement: ({ schema, table }, place) => structures.placeStatement(schema, table, place, tracker.table(schema, table)),
     signal,
   });

@@ -1,10 +1,11 @@
-import { currentPosition, openConnection } from "@skein/mysql";
+import { currentPosition, openConnection, type Position } from "@skein/mysql";
 import { startMariadb, startMysql } from "@skein/servers";
 import { expect, test } from "vitest";
 import { endpointOf } from "../../endpoint.ts";
 import { testSubtask } from "../../testing/subtask.ts";
 import { catchUp, check, prepare } from "../testing/history.ts";
 import { comparedWarnings, expectEqual, start, synced, world } from "../testing/running-unit.ts";
+import type { CopyWatermarks } from "./tables.ts";
 
 test.each([
   ["mariadb", "FULL", startMariadb, null],
@@ -156,22 +157,26 @@ test("later statements may spell names with capitals that the source ignores", a
     await expect(check(source, target, { copied, logged: `INSERT Users VALUES (1, 'é', 'b'); ${later}` }), later).resolves.toBeUndefined();
 });
 
-test("a task without a copy knows its tables once it has caught up, even those that it has had no rows for", async () => {
+test.each([
+  ["without a copy", (): CopyWatermarks | null => null],
+  ["whose copy lacks them", (at: Position): CopyWatermarks | null => ({ lowest: at, end: at, table: () => null })],
+])("a task %s keeps the structures of its tables once it has caught up, although the source is idle", async (_, copyAt) => {
   await using source = await startMariadb(world, { settings: { "binlog-row-metadata": "NO_LOG" } });
   await using target = await startMariadb(world);
   const copied = "CREATE TABLE t (id INT PRIMARY KEY, a INT, b INT, e ENUM('x','y')); CREATE TABLE u LIKE t; CREATE TABLE v LIKE t";
   const config = await prepare(source, target, { copied, logged: "DO 0" });
-  const running = start(config);
+  const copy = copyAt({ file: config.meta?.binlogName ?? "", offset: config.meta?.binlogPos ?? 0, gtidSet: null });
+  const running = start(config, "w1", world, copy);
+  const kept = () => target.sql(`SELECT cp_table FROM dm_meta.${config.name}_syncer_checkpoint WHERE cp_schema = 'd'`);
   try {
-    await synced(running, config);
     expect(await comparedWarnings(running)).toEqual([]);
-    await source.sql("DROP TABLE d.u; CREATE TABLE d.u (n INT PRIMARY KEY)");
-    await synced(running, config);
+    await expect.poll(kept).toHaveLength(3);
   } finally {
     await running.kill();
   }
-  await source.sql(`USE d; INSERT t VALUES (1, 10, 20, 'x'); ALTER TABLE t MODIFY b INT AFTER id; INSERT u VALUES (1);
+  await source.sql(`USE d; INSERT t VALUES (1, 10, 20, 'x'); ALTER TABLE t MODIFY b INT AFTER id;
+    DROP TABLE u; CREATE TABLE u (n INT PRIMARY KEY); INSERT u VALUES (1);
     INSERT v VALUES (1, 10, 20, 'x'); ALTER TABLE v MODIFY e ENUM('y','x')`);
-  await catchUp(config);
+  await catchUp(config, world, copy);
   expect(await expectEqual(source, target, "d")).toBe(3);
 });

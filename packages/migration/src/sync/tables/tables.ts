@@ -93,6 +93,7 @@ export interface TablesOptions extends PastStructuresOptions {
   /** Structures of an earlier run at the checkpoint, by `keyOf`. */
   readonly saved: ReadonlyMap<string, TableDefinition | null>;
   readonly copy: CopyWatermarks | null;
+  readonly onWitnessed?: () => void;
   /** Null without `shard-mode`. */
   readonly shards: {
     readonly isPessimistic: boolean;
@@ -270,14 +271,19 @@ export class Tables {
   }
 
   /**
-   * The source has shown this structure at a position that replication has reached, and no statement has named the table since. A task
-   * without a copy would otherwise have to work it out at the table's first change, when the source may have moved on.
+   * The source has shown this structure at a position that replication has reached, and no statement has named the table since. That of
+   * a table that was not copied would otherwise be worked out at its first change, when the source may have moved on.
    */
   witness(definition: TableDefinition): void {
-    const { copy, shards, saved, tracker } = this.#options;
     const { schema, name } = definition;
-    if (copy !== null || shards !== null || saved.has(keyOf(schema, name)) || tracker.table(schema, name) !== undefined) return;
+    if (this.#options.shards !== null || this.current(schema, name) !== null) return;
     this.#witnessed.set(keyOf(schema, name), definition);
+    this.#options.onWitnessed?.();
+  }
+
+  /** Unlike the other unsaved structures, these cannot be found again by a run that repeats the binlog. */
+  get hasWitnessed(): boolean {
+    return this.#witnessed.size > 0;
   }
 
   /** Call before a statement changes the table. */
@@ -434,8 +440,8 @@ export class Tables {
 
   #known(schema: string, table: string): TableDefinition | null {
     const saved = this.#options.saved.get(keyOf(schema, table));
-    if (saved !== undefined) return saved;
-    return this.#options.copy?.table(schema, table)?.definition ?? this.#witnessed.get(keyOf(schema, table)) ?? null;
+    const kept = saved === undefined ? this.#options.copy?.table(schema, table)?.definition : saved;
+    return kept ?? this.#witnessed.get(keyOf(schema, table)) ?? null;
   }
 
   async #adopt(definition: TableDefinition, signal: AbortSignal): Promise<void> {
