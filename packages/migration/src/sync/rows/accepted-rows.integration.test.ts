@@ -163,8 +163,8 @@ describe("the target accepts the rows that the source accepted", () => {
   });
 
   test("texts of tables whose first statement renames them, when the log does not say their charset", async () => {
-    const make = (charset: string) =>
-      ["t", "t_new", "gone"].map((name) => `CREATE TABLE moved.${name} (id INT PRIMARY KEY, v VARCHAR(20)) CHARACTER SET ${charset}`);
+    const make = (charset: string, names = ["t", "t_new"]) =>
+      names.map((name) => `CREATE TABLE moved.${name} (id INT PRIMARY KEY, v VARCHAR(20)) CHARACTER SET ${charset}`);
     await source.sql(`SET GLOBAL binlog_row_metadata = NO_LOG; CREATE DATABASE moved; ${make("latin1").join("; ")}`);
     await target.sql(`CREATE DATABASE moved; ${make("utf8mb4").join("; ")}`);
     const config = testSubtask(source, target, { name: "moved" });
@@ -177,6 +177,9 @@ describe("the target accepts the rows that the source accepted", () => {
       await synced(running, config);
       expect(await expectEqual(source, target, "moved")).toBe(2);
       await running.kill();
+      // A table that the task has never seen in the source.
+      await source.sql(`SET sql_log_bin = 0; ${make("latin1", ["gone"]).join("")}; SET sql_log_bin = 1`);
+      await target.sql(make("utf8mb4", ["gone"]).join(""));
       await source.sql(
         "USE moved; RENAME TABLE gone TO going; INSERT INTO going VALUES (1, 'plain'); INSERT INTO going VALUES (2, 'café'); DROP TABLE going",
       );
