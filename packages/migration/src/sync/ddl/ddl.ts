@@ -13,7 +13,7 @@ import type { SourceShards } from "../../shard/source-shards.ts";
 import { bytesOf } from "../../target/core/meta-tables.ts";
 import { excerpt } from "../core/excerpt.ts";
 import type { Operator } from "../core/operators.ts";
-import { warnOfLastingDoubts } from "../guards/lasting-doubts.ts";
+import { readTargetsBefore, warnOfLastingDoubts } from "../guards/lasting-doubts.ts";
 import { noteAlteredTables } from "../guards/note-altered.ts";
 import type { EventPlace } from "../log/core/log-order.ts";
 import { isSignedRetreat, ToolRuns } from "../online/tool-runs.ts";
@@ -140,13 +140,16 @@ export class DdlHandler {
     if (created !== undefined) await this.#spellings.check(created, signal);
     refuseStrayInstructions(this.#options, place.start, event);
     await this.#steps.begin(event, signal);
+    const mayAlter = outline?.what === "alter table" || (outline?.what === "rename table" && this.#options.online !== null);
+    const targetsBefore = await readTargetsBefore(this.#options, mayAlter ? concernedNames(outline, event.schema) : [], signal);
     const outcome = await (shards === null
       ? this.#instructed(logged, place.start, null, signal)
       : this.#sharded(shards, logged, place, signal));
     if (outline !== null && treatmentOf(outline).kind === "follow") await this.#restoreKeys(outline, event, signal);
     if (outline?.what === "create table" && outcome.executed > 0) await startCounter(this.#options, logged, signal);
     await noteAlteredTables(this.#options, logged, outcome.changes, signal);
-    if (outcome.executed > 0) await warnOfLastingDoubts({ ...this.#options, zones: this.#zones, settled }, outcome.changes, logged, signal);
+    if (outcome.executed > 0)
+      await warnOfLastingDoubts({ ...this.#options, zones: this.#zones, settled, targetsBefore }, outcome.changes, logged, signal);
     // The source's defaults have changed even if the target's have not.
     else if (outline?.what.endsWith("database") === true) this.#charsets.follow(outline.names[0]?.schema ?? event.schema, null);
     if (outcome.executed === 0 || shards !== null) return outcome;

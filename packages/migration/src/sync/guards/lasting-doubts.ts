@@ -15,6 +15,7 @@ import { dmErrors } from "../../errors.ts";
 import { hasRows } from "../../live/servers.ts";
 import { bytesOf } from "../../target/core/meta-tables.ts";
 import { comparedKey } from "../../target/row-warning-store.ts";
+import { nullWhenClosed } from "../../target/target-errors.ts";
 import type { LiteralParts } from "../ddl/core/local-literals.ts";
 import { reusesColumnName } from "../ddl/core/reused-names.ts";
 import { mayBeComputedDifferently, mayBeMisread } from "../ddl/core/unportable-defaults.ts";
@@ -24,13 +25,34 @@ import type { LoggedDdl } from "../ddl/logged-ddl.ts";
 import { commentVersion } from "../ddl/server-defaults.ts";
 import { hasZonedBound, namedDays, type TimeZones } from "../ddl/time-zones.ts";
 import { isCascading } from "../rows/core/foreign-key-roles.ts";
+import { keyOf } from "../rows/core/table-key.ts";
+import { convertedFromOtherType } from "./core/unlike-conversions.ts";
 import { warnOfLostCascades } from "./lost-cascades.ts";
 
 const yearSeconds = 365 * 86_400;
 
+/** The target's definitions, by `keyOf` their source tables. */
+type TargetsBefore = ReadonlyMap<string, TableDefinition | null>;
+
+/** Call before a statement that may alter these tables. Between families, conversions have checks of their own. */
+export async function readTargetsBefore(
+  options: DdlHandlerOptions,
+  places: readonly PlaceName[],
+  signal: AbortSignal,
+): Promise<TargetsBefore> {
+  const { tables, router } = options;
+  const found = new Map<string, TableDefinition | null>();
+  for (const { schema, name } of serversOf(options).isOtherFamily ? [] : places) {
+    const to = router.route(schema, name);
+    if (tables.isWanted(schema, name))
+      found.set(keyOf(schema, name), await tables.targetDefinition(to.schema, to.table, signal).catch(nullWhenClosed));
+  }
+  return found;
+}
+
 /** Call after a statement has run in the target. */
 export async function warnOfLastingDoubts(
-  options: DdlHandlerOptions & { readonly zones: TimeZones; readonly settled: LiteralParts | null },
+  options: DdlHandlerOptions & { readonly zones: TimeZones; readonly settled: LiteralParts | null; readonly targetsBefore: TargetsBefore },
   changes: readonly TrackedChange[],
   logged: LoggedDdl,
   signal: AbortSignal,
@@ -63,6 +85,7 @@ export async function warnOfLastingDoubts(
     const name = quoteTable(table.schema, table.name);
     for (const reason of reasons) definitions.warn(`${name} ${reason}`, () => dmErrors.rowsInDoubt([name, reason]));
     await warnOfComputedDefaults(options, before, table, signal);
+    if (before !== null) await warnOfUnlikeConversion(options, before, table, options.targetsBefore, signal);
   }
   await warnOfLostCascades(options, changes, logged, signal);
 }
@@ -86,6 +109,23 @@ async function warnOfComputedDefaults(
   if (!(await hasRows(options.target, bytesOf(name), signal))) return;
   const reason = `the servers may compute the default of the new column ${quoteIdentifier(column.name)} differently`;
   options.definitions.warn(comparedKey(name), () => dmErrors.rowsInDoubt([name, reason]));
+}
+
+/** The comparison that follows the statement may withdraw it too. */
+async function warnOfUnlikeConversion(
+  { router, target, definitions }: DdlHandlerOptions,
+  before: TableDefinition,
+  after: TableDefinition,
+  targetsBefore: TargetsBefore,
+  signal: AbortSignal,
+): Promise<void> {
+  const there = targetsBefore.get(keyOf(before.schema, before.name));
+  const column = there == null ? undefined : convertedFromOtherType(before, after, there);
+  const to = router.route(after.schema, after.name);
+  const name = quoteTable(to.schema, to.table);
+  if (column === undefined || !(await hasRows(target, bytesOf(name), signal))) return;
+  const reason = `an ALTER has converted ${quoteIdentifier(column)}, which had another type in the target`;
+  definitions.warn(comparedKey(name), () => dmErrors.rowsInDoubt([name, reason]));
 }
 
 /** For a rebuilt ALTER. The tracker's definitions do not show how a default was written. */
