@@ -189,6 +189,7 @@ test("an ALTER that converts a column from another type in the target leaves its
     ["TIMESTAMP NULL", "DATETIME", "DATETIME", 1],
     ["CHAR(19) CHARSET latin1", "CHAR(19) CHARSET utf8mb4", "VARBINARY(99)", 1],
     ["CHAR(19) CHARSET latin1", "CHAR(19) CHARSET utf8mb4", "TEXT CHARSET utf8mb4", 0],
+    ["DATETIME", "DATETIME(3)", "CHAR(30)", 1],
     ["TIMESTAMP NULL", "TIMESTAMP NULL", "DATETIME", 0],
   ] as const) {
     const copied = `${table(own)}; INSERT t VALUES (1, '2020-01-01 10:00:00')`;

@@ -15,5 +15,8 @@ export function convertedFromOtherType(before: TableDefinition, after: TableDefi
 
 const kindOf = ({ name }: ColumnType): string => (typeFacts[name].family === "temporal" ? name : typeFacts[name].family);
 
-const formOf = (type: ColumnType): string =>
-  JSON.stringify([kindOf(type), type.charset?.replace(/^utf8(?:mb[34])?$/, "utf8"), type.members]);
+/** What decides the text, the bytes or the number that a value is converted to. */
+function formOf(type: ColumnType): string {
+  const kind = typeFacts[type.name].family === "float" ? type.name : kindOf(type);
+  return JSON.stringify([kind, type.decimals ?? 0, type.charset?.replace(/^utf8(?:mb[34])?$/, "utf8"), type.members]);
+}
