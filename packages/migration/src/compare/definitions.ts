@@ -51,7 +51,7 @@ export interface ComparedDefinition {
 }
 
 /** How the source's tables and collations are called in the target. */
-export interface TargetNames extends Pick<Families, "formerCollations"> {
+export interface TargetNames extends Pick<Families, "formerCollations" | "isWayBack"> {
   readonly router: Router;
   readonly foldName: NameFolding;
 }
@@ -59,7 +59,7 @@ export interface TargetNames extends Pick<Families, "formerCollations"> {
 export async function compareDefinition(
   own: Shown,
   target: Connection,
-  { router, foldName, formerCollations: former }: TargetNames,
+  { router, foldName, formerCollations: former, isWayBack }: TargetNames,
   signal: AbortSignal,
 ): Promise<ComparedDefinition> {
   const { schema, name } = own.definition;
@@ -75,6 +75,7 @@ export async function compareDefinition(
     source: own.flavor,
     target: target.isTiDB ? "tidb" : target.flavor,
     formerCollations,
+    isWayBack,
   });
   const routed = withRoutedReferences(own.definition, router);
   differences.push(

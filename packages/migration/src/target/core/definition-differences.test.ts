@@ -38,6 +38,15 @@ test.each<[ServerFlavor, string, ServerFlavor, string, string]>([
     "(a int, b int, CHECK (`a` > 0), CHECK (`b` > 0))",
     "check `b` > 0 is only in the target",
   ],
+  ["mysql", "(a char(36) NOT NULL)", "mariadb", "(a uuid NOT NULL)", "column a takes any text in the source, and is UUID in the target"],
+  [
+    "mariadb",
+    "(a longtext COLLATE utf8mb4_bin NOT NULL)",
+    "mysql",
+    "(a json NOT NULL)",
+    "column a takes any text in the source, and is JSON in the target",
+  ],
+  ["mysql", "(a year NOT NULL)", "mariadb", "(a year(2) NOT NULL)", "column a is a YEAR(2) only in the target"],
   ["mariadb", "(x point NOT NULL)", "mysql", "(x point NOT NULL SRID 4326)", "column x: only the target demands SRID 4326"],
   ["mysql", "(a int NOT NULL)", "mariadb", "(a int NOT NULL) WITH SYSTEM VERSIONING", "system versioning is only in the target"],
 ])("what only the target enforces is a difference: %s %s, %s %s", (source, ours, target, theirs, difference) => {
@@ -209,4 +218,11 @@ test("a period that a table in MySQL lacks is a difference", () => {
   expect(differences(["mariadb", `(${columns}, PERIOD FOR p (a, b))`], ["mysql", `(${columns})`])).toEqual([
     "PERIOD FOR p (a, b) is only in the source",
   ]);
+});
+
+test("on a way back, the old side's types are those that the text stands for", () => {
+  const table = (flavor: ServerFlavor, type: string) =>
+    parseCreateTable(`CREATE TABLE t (a ${type} NOT NULL) COLLATE=latin1_bin`, { flavor, schema: "s" });
+  const families = { source: "mysql", target: "mariadb", isWayBack: true } as const;
+  expect(definitionDifferences(table("mysql", "char(36)"), table("mariadb", "uuid"), families)).toEqual([]);
 });

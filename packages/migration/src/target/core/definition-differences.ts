@@ -33,6 +33,7 @@ import { isCascading } from "../../sync/rows/core/foreign-key-roles.ts";
 import { hasEmoji } from "./emoji.ts";
 import { hashedPartitions, partitionBounds } from "./partition-bounds.ts";
 import { maskRemotePassword } from "./remote-password.ts";
+import { isShortYear } from "./short-years.ts";
 import { jsonCheckedColumn } from "./shown-table.ts";
 
 export interface Families {
@@ -40,6 +41,8 @@ export interface Families {
   readonly target: DdlDialect;
   /** Those that a way back restores. */
   readonly formerCollations?: readonly string[] | undefined;
+  /** The target has the types that the source's stand for. */
+  readonly isWayBack?: boolean | undefined;
 }
 
 interface Sides extends Families {
@@ -74,6 +77,7 @@ export function definitionDifferences(source: TableDefinition, target: TableDefi
     ...blobDifferences(source, target, families),
     ...(families.source === "mysql" && families.target === "mariadb" ? uncheckedJson(source, target) : []),
     ...(families.source === families.target ? [] : [...source.columns.flatMap(binaryMembers), ...targetFeatures(target, families)]),
+    ...(families.source === families.target || families.isWayBack === true ? [] : stricterTypes(source, target)),
     ...expressionDifferences(source, target, families),
   ];
 }
@@ -140,13 +144,31 @@ function blobDifferences({ charset, columns }: TableDefinition, target: TableDef
 }
 
 /** In MariaDB, only its check tells JSON from text. */
-function uncheckedJson(source: TableDefinition, { checks, columns }: TableDefinition): string[] {
-  const all = [...checks.map(({ expression }) => expression), ...columns.flatMap(({ check }) => check ?? [])];
-  const checked = new Set(all.map((check) => jsonCheckedColumn(check)?.toLowerCase()));
+function uncheckedJson(source: TableDefinition, target: TableDefinition): string[] {
+  const checked = jsonCheckedColumns(target);
   return source.columns
     .filter(({ type, generated }) => type.name === "json" && generated === undefined)
-    .filter(({ name }) => findColumn(columns, name)?.type.name === "longtext" && !checked.has(name.toLowerCase()))
+    .filter(({ name }) => findColumn(target.columns, name)?.type.name === "longtext" && !checked.has(name.toLowerCase()))
     .map(({ name }) => `column ${name} is JSON in the source, and takes any text in the target`);
+}
+
+/** In lower case. */
+function jsonCheckedColumns({ checks, columns }: TableDefinition): Set<string | undefined> {
+  const all = [...checks.map(({ expression }) => expression), ...columns.flatMap(({ check }) => check ?? [])];
+  return new Set(all.map((check) => jsonCheckedColumn(check)?.toLowerCase()));
+}
+
+/** Text stands for these types in the other family, but they do not stand for text. No translation makes them. */
+function stricterTypes(source: TableDefinition, target: TableDefinition): string[] {
+  const checked = jsonCheckedColumns(source);
+  return source.columns.flatMap(({ name, type, generated }) => {
+    const there = findColumn(target.columns, name);
+    if (there === undefined || generated !== undefined) return [];
+    if (isShortYear(there.type) && !isShortYear(type)) return `column ${name} is a YEAR(2) only in the target`;
+    if (typeFacts[type.name].family !== "text" || !hasOwnForm(there)) return [];
+    const isJsonInBoth = there.type.name === "json" && checked.has(name.toLowerCase());
+    return isJsonInBoth ? [] : `column ${name} takes any text in the source, and is ${there.type.name.toUpperCase()} in the target`;
+  });
 }
 
 /** A definition holds members as text, so it cannot tell the byte FF from the letter ÿ. */
