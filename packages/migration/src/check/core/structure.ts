@@ -15,7 +15,7 @@ import {
 } from "@skein/mysql";
 import { addIndexes } from "../../copy/core/late-indexes.ts";
 import { hasFullText } from "../../copy/core/row-rules.ts";
-import { holdsAllValues, padsOtherwise } from "../../target/core/strictness.ts";
+import { holdsAllValues, padsOtherwise } from "../../target/core/type-room.ts";
 import type { CheckProblem } from "./report.ts";
 
 const quoted = (table: { readonly schema: string; readonly name: string }) => `\`${table.schema}\`.\`${table.name}\``;

@@ -11,8 +11,9 @@ import {
   type TypeName,
   typeFacts,
 } from "@skein/mysql";
+import { cutsWhiteSpace, floatDigits, plainInteger, replacesNull } from "../../target/core/converted-values.ts";
 import { bytesOf } from "../../target/core/meta-tables.ts";
-import { cutsWhiteSpace, floatDigits, plainInteger, replacesNull, shortTimestampEndSeconds } from "../../target/core/strictness.ts";
+import { shortTimestampEndSeconds } from "../../target/core/strictness.ts";
 
 export interface LostDigits {
   readonly column: string;

@@ -10,9 +10,9 @@ import {
 } from "@skein/mysql";
 import { dmErrors } from "../../errors.ts";
 import { hasLongTimestamps } from "../../sync/ddl/server-defaults.ts";
-import { becomesOther } from "../../target/core/converted-values.ts";
+import { becomesOther, changesValue, hasHiddenDigits, replacesNull } from "../../target/core/converted-values.ts";
 import { textOf } from "../../target/core/meta-tables.ts";
-import { changesValue, hasHiddenDigits, replacesNull, shortTimestampMax, valuesNotHeld } from "../../target/core/strictness.ts";
+import { shortTimestampMax, valuesNotHeld } from "../../target/core/strictness.ts";
 import type { CopyRun, CopyTable } from "../copy-run.ts";
 import { listedColumns } from "../core/insert-doubts.ts";
 import { insertedColumns, insertedRows } from "../dump/core/split-sql.ts";

@@ -1,7 +1,7 @@
 /** What one clause of an ALTER TABLE means for the table that shards are merged into. */
 import { type AlterChange, type ColumnDefinition, type DdlStatement, isUnique } from "@skein/mysql";
 import { getsNullDocument } from "../../sync/ddl/core/alter-for-mariadb.ts";
-import { padsOtherwise } from "../../target/core/strictness.ts";
+import { padsOtherwise } from "../../target/core/type-room.ts";
 import { columnOf, hasIndex, hasKey, holds, indexOf, isSameColumn, isSameIndex, nameOf, readsClock, type Structure } from "./structure.ts";
 
 export type Effect =

@@ -8,7 +8,7 @@ import {
   type TableDefinition,
   typeFacts,
 } from "@skein/mysql";
-import { holdsAllValues, padsOtherwise } from "../../target/core/strictness.ts";
+import { holdsAllValues, padsOtherwise } from "../../target/core/type-room.ts";
 
 /** Without its name, so that equal shards share one value. */
 export type Structure = Omit<TableDefinition, "schema" | "name">;

@@ -4,7 +4,7 @@
  */
 import { type AlterChange, findColumn, quoteTable, statementRenames, type TableDefinition, type TrackedChange } from "@skein/mysql";
 import { dmErrors } from "../../errors.ts";
-import { holdsAllValues } from "../../target/core/strictness.ts";
+import { holdsAllValues } from "../../target/core/type-room.ts";
 import { readForeignKeys } from "../../target/foreign-keys.ts";
 import { renamesAndChanges } from "../ddl/core/renames-first.ts";
 import type { DdlHandlerOptions } from "../ddl/ddl-options.ts";

@@ -1,11 +1,32 @@
-/** Values that a column of another kind takes without an error, even in strict mode, but stores as other values. */
-import { type ColumnType, decodeText, typeFacts, type Value } from "@skein/mysql";
+/** Values that a column of another type takes without an error, even in strict mode, but stores as other values. */
+import { type ColumnDefinition, type ColumnType, decodeText, type TypeName, typeFacts, type Value } from "@skein/mysql";
+import { takesText } from "./type-room.ts";
 
 const characterBytesMax = 4;
 const wideSpaces: Readonly<Record<string, string>> = { ucs2: "\0 ", utf16: "\0 ", utf16le: " \0", utf32: "\0\0\0 " };
 
 /** The bytes of a space in a column of this type. */
 export const spaceOf = ({ charset }: ColumnType): string => wideSpaces[charset ?? ""] ?? " ";
+
+/**
+ * Whether the target's column would convert a value, or drop a part of a number, of a time or of a text's white space: servers do that
+ * without an error under strict rules, too. Null if it never does.
+ */
+export function changesValue({ type: own }: ColumnDefinition, { type: there }: ColumnDefinition): ((value: Value) => boolean) | null {
+  const family = typeFacts[there.name].family;
+  const converts = becomesOther(own, there);
+  if (converts !== null) return converts;
+  if (family === "float") return roundsAsFloat(own, there);
+  if (typeFacts[own.name].family === "text" && family === "integer") return (value) => value !== null && !plainInteger.test(String(value));
+  if (cutsWhiteSpace(own, there)) return (value) => endsInExcessSpace(String(value ?? ""), own, there);
+  if (own.name === "decimal" && (family === "decimal" || family === "integer")) return fractionBeyond(own, there);
+  if (typeFacts[own.name].family === "float" && family === "integer") return (value) => value !== null && !Number.isInteger(Number(value));
+  if (typeFacts[own.name].family === "float" && family === "decimal")
+    return (value) => value !== null && Number(Number(value).toFixed(there.decimals ?? 0)) !== Number(value);
+  if (!isClock(own.name)) return null;
+  if (there.name === "date") return (value) => value !== null && /[1-9]/.test(String(value).slice(10));
+  return isClock(there.name) ? fractionBeyond(own, there) : null;
+}
 
 /** Null if no value of the type `own` becomes another in the type `there`. */
 export function becomesOther(own: ColumnType, there: ColumnType): ((value: Value) => boolean) | null {
@@ -66,3 +87,56 @@ function losesWhiteSpace(own: ColumnType, there: ColumnType): ((value: string) =
 }
 
 const textOf = (bytes: string, { charset }: ColumnType): string => decodeText(Buffer.from(bytes, "latin1"), charset ?? null);
+
+export function cutsWhiteSpace(own: ColumnType, there: ColumnType): boolean {
+  return typeFacts[own.name].family === "text" && there.name === "varchar" && !takesText(own, there);
+}
+
+function endsInExcessSpace(bytes: string, own: ColumnType, { length = 0 }: ColumnType): boolean {
+  if (bytes.length <= length) return false;
+  const text = textOf(bytes, own);
+  return /[\t-\r ]/.test(text.slice(-1)) && !Iterator.from(text[Symbol.iterator]()).drop(length).next().done;
+}
+
+/** Whether the target's column would replace the source's NULL with the next id or the current time, even in strict mode. */
+export function replacesNull(from: ColumnDefinition, to: ColumnDefinition): boolean {
+  return from.generated === undefined && !to.nullable && (to.autoIncrement === true || to.type.name === "timestamp");
+}
+
+/** Text that survives a round trip through an integer column, unlike `007` or `1.5`. */
+export const plainInteger = /^(0|-?[1-9][0-9]*)$/;
+
+/** The significant decimal digits that a FLOAT or DOUBLE always preserves. */
+export function floatDigits({ name }: ColumnType): number {
+  return name === "float" ? 6 : 15;
+}
+
+function roundsAsFloat(own: ColumnType, there: ColumnType): ((value: Value) => boolean) | null {
+  const { family } = typeFacts[own.name];
+  const { decimals } = there;
+  const checks: ((value: Value) => boolean)[] = [];
+  if (own.name === "double" && there.name === "float") checks.push((value) => Math.fround(Number(value)) !== Number(value));
+  if (family === "integer" || family === "decimal")
+    checks.push((value) => String(value).replaceAll(/^[-0.]+|[0.]+$|\./g, "").length > floatDigits(there));
+  if (decimals !== undefined && decimals < (own.decimals ?? Infinity))
+    checks.push((value) => Number(Number(value).toFixed(decimals)) !== Number(value));
+  if (family === "float" && decimals !== undefined) checks.push((value) => hasHiddenDigits(Number(value), own, there));
+  return checks.length === 0 ? null : (value) => value !== null && checks.some((check) => check(value));
+}
+
+/** An ALTER in place gives a FLOAT or DOUBLE its (M,D) without rounding the rows. A server's own rounding is off in the last bits, except for zero. */
+export function hasHiddenDigits(value: number, own: ColumnType, { length = 0, decimals = 0 }: ColumnType): boolean {
+  const noise = Math.max(1, Math.abs(value)) * (own.name === "float" ? 2 ** -22 : 2 ** -50);
+  const scale = 10 ** decimals;
+  const rounded = Math.round(value * scale) / scale;
+  if (rounded === 0) return value !== 0;
+  return Math.abs(rounded - value) > noise || Math.abs(value) - noise > 10 ** (length - decimals) - 1 / scale;
+}
+
+function isClock(name: TypeName): boolean {
+  return typeFacts[name].hasClock === true;
+}
+
+function fractionBeyond(own: ColumnType, there: ColumnType): ((value: Value) => boolean) | null {
+  return (there.decimals ?? 0) >= (own.decimals ?? 0) ? null : (value) => hasDigitsBeyond(String(value), there);
+}

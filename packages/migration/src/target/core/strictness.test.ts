@@ -1,6 +1,7 @@
 import { type ColumnDefinition, parseCreateTable } from "@skein/mysql";
 import { expect, test } from "vitest";
-import { changesValue, takesSameValues, valuesNotHeld } from "./strictness.ts";
+import { changesValue } from "./converted-values.ts";
+import { takesSameValues, valuesNotHeld } from "./strictness.ts";
 
 const table = (columns: string) =>
   parseCreateTable(`CREATE TABLE t (${columns}) DEFAULT CHARSET=utf8mb4`, { flavor: "mariadb", schema: "s" });

@@ -16,7 +16,7 @@ import {
 } from "@skein/mysql";
 import { uniqueKeys } from "../../../shard/core/structure.ts";
 import { nameLiteral } from "../../../target/core/meta-tables.ts";
-import { holdsAllValues } from "../../../target/core/strictness.ts";
+import { holdsAllValues } from "../../../target/core/type-room.ts";
 import { isCascading } from "../../rows/core/foreign-key-roles.ts";
 
 export interface ToolChange {

@@ -13,11 +13,11 @@ import {
   withoutJsonMarks,
 } from "@skein/mysql";
 import { dmErrors } from "../../../errors.ts";
+import { changesValue, replacesNull } from "../../../target/core/converted-values.ts";
 import { againstDrift, mayDrift } from "../../../target/core/drifting-doubles.ts";
 import { memberText } from "../../../target/core/member-text.ts";
 import { bytesOf } from "../../../target/core/meta-tables.ts";
 import { isShortYear, shortYearLiteral, wholeYear } from "../../../target/core/short-years.ts";
-import { changesValue, replacesNull } from "../../../target/core/strictness.ts";
 import { defaultSqlFor } from "../../core/column-defaults.ts";
 import { lacksCharset } from "../../tables/core/first-structure.ts";
 import { storedForm } from "./stored-form.ts";

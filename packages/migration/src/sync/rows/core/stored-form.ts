@@ -1,7 +1,7 @@
 /** Some columns store another value than they are given, so a row is only found by what the target has made of it. */
 import { type ColumnType, typeFacts, type Value } from "@skein/mysql";
 import { spaceOf } from "../../../target/core/converted-values.ts";
-import { padsOtherwise } from "../../../target/core/strictness.ts";
+import { padsOtherwise } from "../../../target/core/type-room.ts";
 
 /** Null if the type `there` stores the values of `own` as they are, or compares them as if it did. */
 export function storedForm(own: ColumnType, there: ColumnType): ((value: Value) => Value) | null {
