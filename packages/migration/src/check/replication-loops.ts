@@ -4,9 +4,8 @@ import { type CodedError, type World } from "@skein/base";
 import { type Connection, quoteTable } from "@skein/mysql";
 import type { SubtaskConfig } from "../config/subtask-config.ts";
 import { doesSync } from "../config/task-mode.ts";
-import { backSourceId } from "../cutover/core/reverse-task.ts";
+import { forwardTaskOf } from "../config/way-back-names.ts";
 import { dmErrors } from "../errors.ts";
-import { backSuffix } from "../filter/core/back-tables.ts";
 import { routedTables, selectionOf } from "../filter/core/table-selection.ts";
 import { leadsTo } from "./same-server.ts";
 import type { Source } from "./source-facts.ts";
@@ -32,7 +31,7 @@ export async function findLoops(
   const loops: Record<"faults" | "risks", CodedError[]> = { faults: [], risks: [] };
   for (const other of subtask.mode === "dump" ? [] : [...started, ...stopped]) {
     // A cutover lets only one of a task and its way back run.
-    if (other.name === subtask.name || isWayBackOf(other, subtask) || isWayBackOf(subtask, other)) continue;
+    if (other.name === subtask.name || forwardTaskOf(other) === subtask.name || forwardTaskOf(subtask) === other.name) continue;
     const present = firstReturned(subtask, other, tables);
     const returned = present ?? (doesSync(subtask) ? firstReturned(subtask, other, tablesToCome(subtask, other)) : undefined);
     if (returned === undefined || !(await leadsTo(world, other.from, subtask.to, target, signal))) continue;
@@ -58,7 +57,3 @@ function tablesToCome(...subtasks: readonly SubtaskConfig[]): Table[] {
   ]);
   return [...named, { schema: "*", table: "*" }];
 }
-
-/** A fallback that was made by hand may have the name too. */
-const isWayBackOf = (back: SubtaskConfig, { name }: SubtaskConfig): boolean =>
-  back.name === name + backSuffix && back.sourceId === backSourceId(name);

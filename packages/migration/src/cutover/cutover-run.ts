@@ -1,8 +1,8 @@
 /** One operation of a cutover, which runs on the leader for as long as a client keeps asking about it. */
 import { type Timer, unlessAborted } from "@skein/base";
 import { serversOf } from "../compare/task-comparison.ts";
+import { backSuffix } from "../config/way-back-names.ts";
 import { asCodedError, dmErrors } from "../errors.ts";
-import { backSuffix } from "../filter/core/back-tables.ts";
 import { sourcesOfTask } from "../master/core/scheduler.ts";
 import { runningTask } from "../master/running-task.ts";
 import { type CutoverProgress, noProgress } from "./core/messages.ts";

@@ -1,8 +1,8 @@
 /** Keeps other commands from disturbing a cutover, and from running both directions at once. */
 import type { Message } from "@skein/rpc";
 import { parseTask } from "../config/task-yaml.ts";
+import { backSuffix } from "../config/way-back-names.ts";
 import { dmErrors } from "../errors.ts";
-import { backSuffix } from "../filter/core/back-tables.ts";
 import { sourcesOfTask } from "../master/core/scheduler.ts";
 import { answering, text } from "../master/request.ts";
 import type { MasterCall, MasterService, ServiceContext } from "../master/service-context.ts";

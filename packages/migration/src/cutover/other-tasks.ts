@@ -2,10 +2,9 @@
 import type { Pairing } from "../compare/catalog.ts";
 import { departedSources } from "../compare/extra-rows.ts";
 import type { SubtaskConfig } from "../config/subtask-config.ts";
-import { backSuffix } from "../filter/core/back-tables.ts";
+import { forwardTaskOf } from "../config/way-back-names.ts";
 import { selectionOf } from "../filter/core/table-selection.ts";
 import { subtasksOf } from "../master/stored-configs.ts";
-import { backSourceId } from "./core/reverse-task.ts";
 import { openRecord } from "./record.ts";
 import type { RunContext } from "./run-context.ts";
 
@@ -19,8 +18,8 @@ export function warnOfOtherWaysBack({ leader, master, request, task, say }: RunC
   const { host, port } = task.subtasks[0].to;
   for (const [source, tasks] of leader.state.subtasks)
     for (const name of tasks.keys()) {
-      const forward = name.slice(0, -backSuffix.length);
-      if (forward === request.task || source !== backSourceId(forward)) continue;
+      const forward = forwardTaskOf({ name, sourceId: source });
+      if (forward === null || forward === request.task) continue;
       const [other] = subtasksOf(leader.state, name, [source], (text) => master.cipher.decrypt(text));
       if (other?.from.host === host && other.from.port === port)
         warnOfSharedSchemas(

@@ -1,8 +1,8 @@
 /** A cutover's state in the metadata store. Each phase is stored before its effects, so any master can continue or undo it. */
 import { type Metastore, textOf } from "@skein/metastore";
 import type { LogMark } from "../compare/change-log.ts";
+import { backSuffix } from "../config/way-back-names.ts";
 import { dmErrors } from "../errors.ts";
-import { backSuffix } from "../filter/core/back-tables.ts";
 import { keys } from "../wire/keys.ts";
 import type { StoredPhase } from "./core/messages.ts";
 

@@ -3,8 +3,8 @@
 import type { Pairing } from "../compare/catalog.ts";
 import { compareDefinition, showTable } from "../compare/definitions.ts";
 import type { SubtaskConfig } from "../config/subtask-config.ts";
+import { forwardTaskOf } from "../config/way-back-names.ts";
 import { tableKind } from "../copy/core/row-rules.ts";
-import { backSuffix } from "../filter/core/back-tables.ts";
 import { createRouter } from "../filter/core/router.ts";
 import { nameFolding, readServerDefaults } from "../sync/ddl/server-defaults.ts";
 import type { RunContext } from "./run-context.ts";
@@ -43,7 +43,7 @@ async function compareDefinitions(
     router: createRouter(config.routes, config),
     foldName: nameFolding(await readServerDefaults(target.connection, signal)),
     formerCollations: config.formerCollations,
-    isWayBack: config.name.endsWith(backSuffix),
+    isWayBack: forwardTaskOf(config) !== null,
   };
   const warnings = [];
   for (const place of pairings.flatMap(({ table, sources }) => (table === null ? [] : sources)).filter(({ server }) => server === at)) {

@@ -1,22 +1,14 @@
 /** The task and source that replicate from the new side to the old one. */
 
-import { hexDigest } from "@skein/base";
 import { anyCase, findColumn, lowerName, type TableDefinition } from "@skein/mysql";
 import type { Pairing, TablePlace } from "../../compare/catalog.ts";
 import { nameOf } from "../../compare/core/compared-table.ts";
 import type { RouteRule, SubtaskConfig } from "../../config/subtask-config.ts";
-import { backSuffix } from "../../filter/core/back-tables.ts";
+import { backSourceId, backSuffix } from "../../config/way-back-names.ts";
 import { isPlainName } from "../../filter/core/name-pattern.ts";
 import { type Scope, selectionOf } from "../../filter/core/table-selection.ts";
 
 type SchemaPair = readonly [now: string, old: string];
-
-const sourceIdLengthMax = 32;
-
-export function backSourceId(task: string): string {
-  const plain = `${task}-target`;
-  return Buffer.byteLength(plain) <= sourceIdLengthMax ? plain : `target-${hexDigest("sha256", Buffer.from(task)).slice(0, 16)}`;
-}
 
 /** Null if every row of the target has exactly one place in the source. */
 export function whyIrreversible(sourceCount: number, pairings: readonly Pairing[]): string | null {

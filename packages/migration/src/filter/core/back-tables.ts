@@ -1,9 +1,7 @@
 /** A way back keeps its checkpoints on the old side, which is the task's source again after a return. */
 import type { SubtaskConfig } from "../../config/subtask-config.ts";
+import { backSuffix } from "../../config/way-back-names.ts";
 import type { TableFilter } from "./table-filter.ts";
-
-/** Added to a task's name, it names its way back. */
-export const backSuffix = "-back";
 
 export function withoutBackTables(filter: TableFilter, { name, metaSchema }: Pick<SubtaskConfig, "name" | "metaSchema">): TableFilter {
   const prefix = `${name}${backSuffix}_`;

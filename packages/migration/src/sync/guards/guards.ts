@@ -4,9 +4,9 @@ import type { Logger, World } from "@skein/base";
 import type { Position } from "@skein/mysql";
 import { createFilterRisks } from "../../check/core/filter-risks.ts";
 import type { SubtaskConfig } from "../../config/subtask-config.ts";
+import { forwardTaskOf } from "../../config/way-back-names.ts";
 import { whereOf } from "../../copy/core/extra-args.ts";
 import { endpointOf } from "../../endpoint.ts";
-import { backSuffix } from "../../filter/core/back-tables.ts";
 import type { EventFilter } from "../../filter/core/event-filter.ts";
 import type { SourceShards } from "../../shard/source-shards.ts";
 import type { SyncStatus } from "../../unit.ts";
@@ -97,7 +97,7 @@ export class Guards {
       tables,
       hasApplied,
       formerCollations: config.formerCollations,
-      isWayBack: config.name.endsWith(backSuffix),
+      isWayBack: forwardTaskOf(config) !== null,
       filterRisks: createFilterRisks({ ...config, where: whereOf(config) }, (schema, table) => tables.isWanted(schema, table)),
       tracked: (schema, table) => (shards?.holds.isEmpty === false ? null : tables.current(schema, table)),
       sharesSchemas: async (signal) => shards !== null && (await subtasks?.(signal))?.length !== 1,

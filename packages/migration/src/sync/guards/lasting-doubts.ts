@@ -84,8 +84,7 @@ export async function warnOfLastingDoubts(
       reasons.push("it got a cascading foreign key during the copy, which read it and the parent table at different moments");
     const name = quoteTable(table.schema, table.name);
     for (const reason of reasons) definitions.warn(`${name} ${reason}`, () => dmErrors.rowsInDoubt([name, reason]));
-    await warnOfComputedDefaults(options, before, table, signal);
-    if (before !== null) await warnOfUnlikeConversion(options, before, table, options.targetsBefore, signal);
+    if (before !== null) await warnUntilCompared(options, before, table, signal);
   }
   await warnOfLostCascades(options, changes, logged, signal);
 }
@@ -95,37 +94,24 @@ function serversOf({ target, flavor, sourceVersion }: DdlHandlerOptions) {
   return { source: flavor, sourceVersion, isOtherFamily: target.isTiDB || flavor !== target.flavor, isOtherVersion };
 }
 
-/** Most values come out the same, so the comparison that follows the statement may withdraw it. */
-async function warnOfComputedDefaults(
-  options: DdlHandlerOptions,
-  before: TableDefinition | null,
-  after: TableDefinition,
-  signal: AbortSignal,
-): Promise<void> {
-  const column = addedColumns(before, after).find((added) => mayBeComputedDifferently(added, after, serversOf(options)));
-  if (column === undefined) return;
-  const to = options.router.route(after.schema, after.name);
-  const name = quoteTable(to.schema, to.table);
-  if (!(await hasRows(options.target, bytesOf(name), signal))) return;
-  const reason = `the servers may compute the default of the new column ${quoteIdentifier(column.name)} differently`;
-  options.definitions.warn(comparedKey(name), () => dmErrors.rowsInDoubt([name, reason]));
-}
-
-/** The comparison that follows the statement may withdraw it too. */
-async function warnOfUnlikeConversion(
-  { router, target, definitions }: DdlHandlerOptions,
+/** Most values come out the same, so the comparison that follows the statement may withdraw these warnings. */
+async function warnUntilCompared(
+  options: DdlHandlerOptions & { readonly targetsBefore: TargetsBefore },
   before: TableDefinition,
   after: TableDefinition,
-  targetsBefore: TargetsBefore,
   signal: AbortSignal,
 ): Promise<void> {
-  const there = targetsBefore.get(keyOf(before.schema, before.name));
-  const column = there == null ? undefined : convertedFromOtherType(before, after, there);
-  const to = router.route(after.schema, after.name);
+  const reasons: string[] = [];
+  const computed = addedColumns(before, after).find((added) => mayBeComputedDifferently(added, after, serversOf(options)));
+  if (computed !== undefined)
+    reasons.push(`the servers may compute the default of the new column ${quoteIdentifier(computed.name)} differently`);
+  const there = options.targetsBefore.get(keyOf(before.schema, before.name));
+  const converted = there == null ? undefined : convertedFromOtherType(before, after, there);
+  if (converted !== undefined) reasons.push(`an ALTER has converted ${quoteIdentifier(converted)}, which had another type in the target`);
+  const to = options.router.route(after.schema, after.name);
   const name = quoteTable(to.schema, to.table);
-  if (column === undefined || !(await hasRows(target, bytesOf(name), signal))) return;
-  const reason = `an ALTER has converted ${quoteIdentifier(column)}, which had another type in the target`;
-  definitions.warn(comparedKey(name), () => dmErrors.rowsInDoubt([name, reason]));
+  if (reasons.length > 0 && (await hasRows(options.target, bytesOf(name), signal)))
+    options.definitions.warn(comparedKey(name), () => dmErrors.rowsInDoubt([name, reasons.join(", and ")]));
 }
 
 /** For a rebuilt ALTER. The tracker's definitions do not show how a default was written. */
