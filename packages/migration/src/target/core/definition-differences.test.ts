@@ -226,3 +226,11 @@ test("on a way back, the old side's types are those that the text stands for", (
   const families = { source: "mysql", target: "mariadb", isWayBack: true } as const;
   expect(definitionDifferences(table("mysql", "char(36)"), table("mariadb", "uuid"), families)).toEqual([]);
 });
+
+test("an index is the same in another letter case, and its parts are still compared", () => {
+  const table = (index: string) => ["mysql", `(a int NOT NULL, b int NOT NULL, KEY ${index})`] as const;
+  expect(differences(table("By_A (a)"), table("by_a (a)"))).toEqual([]);
+  expect(differences(table("By_A (a)"), table("by_a (b)"))).toEqual([
+    "index By_A: definition is index (a) in the source and index (b) in the target",
+  ]);
+});

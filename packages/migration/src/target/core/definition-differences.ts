@@ -21,6 +21,7 @@ import {
   mapCollation,
   quoteTable,
   type ServerFlavor,
+  sameName,
   type TableDefinition,
   typeFacts,
   unhashedPart,
@@ -62,7 +63,7 @@ export function definitionDifferences(source: TableDefinition, target: TableDefi
     ...servers,
     standIns: servers.source === servers.target ? [] : [...source.columns, ...target.columns].filter(hasOwnForm),
   };
-  const [ours, theirs] = [factsOf(source, families), factsOf(withKeyIndexNames(target, source), families)];
+  const [ours, theirs] = [factsOf(source, families), factsOf(withSourceIndexNames(target, source), families)];
   const isShared = (label: string) => [ours, theirs].every((facts) => facts.has(label.split(": ")[0] as string));
   const differences = [...new Set([...ours.keys(), ...theirs.keys()])].flatMap((label) => {
     const [own, other] = [ours.get(label), theirs.get(label)];
@@ -217,8 +218,8 @@ function otherName(kind: string, own: { readonly name: string }, twins: readonly
 /** pt-online-schema-change adds or removes leading underscores in the name of a constraint. */
 const stemOf = ({ name }: { readonly name: string }): string => name.replace(/^_+/, "");
 
-/** The index that a foreign key brought follows its name. */
-function withKeyIndexNames(target: TableDefinition, source: TableDefinition): TableDefinition {
+/** Names of indexes ignore case, and the index that a foreign key brought follows its name. */
+function withSourceIndexNames(target: TableDefinition, source: TableDefinition): TableDefinition {
   const columnsOf = ({ parts }: IndexDefinition) => parts.map(({ column }) => column).join();
   const keys = new Set(source.foreignKeys.map(({ columns }) => columns.join()));
   const unmatched = (own: TableDefinition, other: TableDefinition) =>
@@ -230,7 +231,8 @@ function withKeyIndexNames(target: TableDefinition, source: TableDefinition): Ta
     const twin = unmatched(target, source).find((index) => !names.has(index) && stemOf(index) === stemOf(own));
     if (twin !== undefined) names.set(twin, own.name);
   }
-  return { ...target, indexes: target.indexes.map((index) => ({ ...index, name: names.get(index) ?? index.name })) };
+  const nameOf = (index: IndexDefinition) => names.get(index) ?? source.indexes.find(({ name }) => sameName(name, index.name))?.name;
+  return { ...target, indexes: target.indexes.map((index) => ({ ...index, name: nameOf(index) ?? index.name })) };
 }
 
 /** Of the expressions that both tables have. Those that one lacks are among the facts. */
