@@ -65,6 +65,7 @@ const steps: ReadonlyMap<number, string> = new Map([
     1452,
     "If the target is MySQL 9.6 or later, please restart it with `innodb_native_foreign_keys = ON`. Otherwise add the missing parent row there. Then `resume-task`.",
   ],
+  [1665, "Please set `binlog_format` to ROW or MIXED in the target, then `resume-task`."],
   [1785, "Please convert the table in the target with `ALTER TABLE … ENGINE=InnoDB`, then `resume-task`."],
   [1836, "Please make the server writable (`read_only`), then `resume-task`."],
   [3675, makeRoom],

@@ -33,6 +33,7 @@ export async function serverRisks(
   const local = target.isTiDB ? undefined : created.find(hasRowsWithoutTransactions);
   if (local !== undefined && (await galeraNode(target, signal)) !== null)
     risks.push(dmErrors.nodeLocalTables([quoteTable(local.schema, local.name)]));
+  if (await logsStatements(target, sources, signal)) risks.push(dmErrors.targetLogsStatements([]));
   const collations = [...created.flatMap(collationsOf), ...schemas.map(({ collation }) => collation)];
   const dialect = target.isTiDB ? "tidb" : target.flavor;
   for (const source of sources) risks.push(...(await omittedOptions(source, dialect, signal)), ...(await readOnlySchemas(source, signal)));
@@ -40,6 +41,13 @@ export async function serverRisks(
   risks.push(...collationRisks(collations, flavors, dialect, await knownCollations(target, signal)));
   // Within a family, a table is created by its own text.
   return flavors.every((flavor) => flavor === dialect) ? risks : [...risks, ...storageRisks(created, dialect)];
+}
+
+/** The task writes in READ COMMITTED, which InnoDB can only log as rows. */
+async function logsStatements(target: Connection, [first]: readonly Source[], signal: AbortSignal): Promise<boolean> {
+  if (target.isTiDB || Object.keys(first?.subtask.to.session ?? {}).some((name) => /^(?:binlog_format|sql_log_bin)$/i.test(name)))
+    return false;
+  return (await target.query("SELECT 1 FROM DUAL WHERE @@log_bin AND @@binlog_format = 'STATEMENT'", signal)).rows.length > 0;
 }
 
 async function omittedSequences({ subtask, connection }: Source, signal: AbortSignal): Promise<CodedError[]> {

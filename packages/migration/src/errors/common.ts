@@ -286,6 +286,11 @@ export const commonErrors = {
       `the target is a Galera cluster, so the rows of tables without transactions, such as ${table}, may reach only one node`,
     "Please create these tables in the target with `ENGINE=InnoDB` first.",
   ),
+  targetLogsStatements: check(
+    26167,
+    () => "the target has binlog_format = STATEMENT, with which it refuses the task's writes",
+    "Please set `binlog_format` to ROW or MIXED in the target, or only for the task, in `target-database.session`.",
+  ),
   targetEvent: check(
     26137,
     (event: string) => `the target's event ${event} may change migrated rows, or repeat the work of the source's, while it is enabled`,
