@@ -16,7 +16,7 @@ import { endpointOf } from "../endpoint.ts";
 import { dmErrors } from "../errors.ts";
 import { compilePattern, isPlainName } from "../filter/core/name-pattern.ts";
 import { createOnlineTables } from "../filter/core/online-ddl.ts";
-import { createListFilter, createTableFilter, isSystemSchema } from "../filter/core/table-filter.ts";
+import { createTableFilter, isSystemSchema, leftOutAsSystemTable } from "../filter/core/table-filter.ts";
 import { selectionOf } from "../filter/core/table-selection.ts";
 import { mayRead } from "../live/servers.ts";
 import { tableText } from "../target/core/shown-table.ts";
@@ -24,8 +24,6 @@ import { showCreateTable } from "../target/show-create.ts";
 import { type Grants, parseGrants } from "./core/grants.ts";
 
 const structuresAtOnce = 32;
-/** As MySQL and MariaDB spell theirs. */
-const ownSchemas = new Set(["mysql", "information_schema", "performance_schema", "sys"]);
 const tableNamesSql =
   "SELECT TABLE_SCHEMA, TABLE_NAME FROM information_schema.TABLES WHERE TABLE_TYPE IN ('BASE TABLE', 'SYSTEM VERSIONED') ORDER BY TABLE_SCHEMA, TABLE_NAME";
 
@@ -84,10 +82,8 @@ export async function readSource(subtask: SubtaskConfig, connection: Connection,
       seen.set(key, quoteTable(schema, table));
     }
   }
-  const lists = createListFilter(subtask.blockAllowList, subtask);
-  const leftOut = (connection.isTiDB ? [] : (rows as [string, string][])).filter(
-    ([schema, table]) => isSystemSchema(schema) && !ownSchemas.has(schema) && lists.tableAllowed(schema, table),
-  );
+  const isLeftOut = leftOutAsSystemTable(subtask.blockAllowList, subtask);
+  const leftOut = (connection.isTiDB ? [] : (rows as [string, string][])).filter(([schema, table]) => isLeftOut(schema, table));
   const likeSystemSchemas = [...new Set(leftOut.map(([schema]) => schema))];
   const tables = await withoutDropped(await readTables(connection, names, signal), connection, signal);
   return { subtask, connection, tables, shadowTables, likeSystemSchemas, grants: await readGrants(connection, signal) };

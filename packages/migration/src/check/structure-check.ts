@@ -46,9 +46,6 @@ import {
 
 const warning = ({ message }: { readonly message: string }): CheckProblem => ({ severity: "warn", short_error: message });
 
-const describeLeftOut = (schema: string) =>
-  `${quoteIdentifier(schema)} has the name of a system database, so it is not migrated; move its tables to another database, or copy them by hand`;
-
 interface Start {
   /** The task is about to copy its tables from the beginning. */
   readonly isFresh: boolean;
@@ -90,7 +87,7 @@ export async function structureProblems(
       ...[
         ...overruledEntries(source),
         ...emptiedSchemas(source),
-        ...source.likeSystemSchemas.map(describeLeftOut),
+        ...source.likeSystemSchemas.map((schema) => dmErrors.likeSystemSchema([quoteIdentifier(schema)]).message),
         ...routeRisks(subtask, tables),
       ].map((message) => warning({ message })),
     );

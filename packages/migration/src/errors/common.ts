@@ -291,6 +291,11 @@ export const commonErrors = {
     () => "the target has binlog_format = STATEMENT, with which it refuses the task's writes",
     "Please set `binlog_format` to ROW or MIXED in the target, or only for the task, in `target-database.session`.",
   ),
+  likeSystemSchema: check(
+    26168,
+    (schema: string) => `${schema} has the name of a system database, so it is not migrated`,
+    "Please move its tables to another database, or copy them by hand. `validation clear-warnings` removes this warning from the status.",
+  ),
   targetEvent: check(
     26137,
     (event: string) => `the target's event ${event} may change migrated rows, or repeat the work of the source's, while it is enabled`,

@@ -15,8 +15,10 @@ export interface TableFilter {
   tableAllowed(schema: string, table: string): boolean;
 }
 
+/** As MySQL and MariaDB spell theirs. */
+const sourcesOwnSchemas = new Set(["mysql", "information_schema", "performance_schema", "sys"]);
 /** Never migrated, whatever the lists say. */
-const systemSchemas = new Set(["mysql", "information_schema", "performance_schema", "sys", "metrics_schema", "inspection_schema"]);
+const systemSchemas = new Set([...sourcesOwnSchemas, "metrics_schema", "inspection_schema"]);
 
 export function isSystemSchema(schema: string): boolean {
   return systemSchemas.has(schema.toLowerCase());
@@ -28,8 +30,14 @@ export function createTableFilter(rules: TableFilterRules, options: { readonly c
   return { schemaAllowed, tableAllowed: memoizePair((schema, table) => schemaAllowed(schema) && lists.tableAllowed(schema, table)) };
 }
 
+/** Tells a table of the user's that the lists select, and that is left out only for the name of its schema. */
+export function leftOutAsSystemTable(rules: TableFilterRules, options: { readonly caseSensitive: boolean }): TableFilter["tableAllowed"] {
+  const lists = createListFilter(rules, options);
+  return (schema, table) => isSystemSchema(schema) && !sourcesOwnSchemas.has(schema) && lists.tableAllowed(schema, table);
+}
+
 /** What the lists alone say, also of system schemas. */
-export function createListFilter(rules: TableFilterRules, options: { readonly caseSensitive: boolean }): TableFilter {
+function createListFilter(rules: TableFilterRules, options: { readonly caseSensitive: boolean }): TableFilter {
   const compile = (text: string) => compilePattern(text, options.caseSensitive);
   const compileTables = (patterns: readonly TablePattern[]) =>
     patterns.map(({ schema, table }) => ({ schema: compile(schema), table: table === "" ? null : compile(table) }));

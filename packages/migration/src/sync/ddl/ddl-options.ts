@@ -36,6 +36,7 @@ export interface DdlHandlerOptions {
   /** Null if the task does not compare rows after schema changes. */
   readonly altered: ComparisonQueue | null;
   readonly filter: TableFilter;
+  readonly isLeftOutAsSystemTable: TableFilter["tableAllowed"];
   readonly eventFilter: EventFilter;
   /** For an operator's statements. They answer a rule with `action: Error`, so it lacks those. */
   readonly operatorFilter: EventFilter;

@@ -34,6 +34,7 @@ import {
   warnOfLeftovers,
   warnOfPresentColumns,
 } from "./checks/shared-tables.ts";
+import { warnOfSystemNames } from "./checks/system-names.ts";
 import { refuseViewInTheWay } from "./checks/target-views.ts";
 import { refuseUnreadableName } from "./checks/unreadable-names.ts";
 import type { SessionDefaults } from "./core/ddl-session.ts";
@@ -126,6 +127,7 @@ export class DdlHandler {
     if (outline !== null && treatmentOf(outline).kind === "follow") {
       definitions.mark(concernedNames(outline, event.schema));
       warnOfFilteredRows(this.#options, outline, event);
+      warnOfSystemNames(this.#options, outline, event);
       warnOfOvertakenFilters(this.#options, () => logged.tryStatements(), event);
     }
     if (outline?.what.endsWith("database") === true)

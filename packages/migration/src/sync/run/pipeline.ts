@@ -4,6 +4,7 @@ import { formatPosition } from "@skein/mysql";
 import { whereOf } from "../../copy/core/extra-args.ts";
 import { endpointOf } from "../../endpoint.ts";
 import { dmErrors } from "../../errors.ts";
+import { leftOutAsSystemTable } from "../../filter/core/table-filter.ts";
 import { selectionOf } from "../../filter/core/table-selection.ts";
 import { openSourceShards } from "../../shard/source-shards.ts";
 import { formerShards, readTaskTables } from "../../shard/task-tables.ts";
@@ -156,6 +157,7 @@ function createStatements(
       definitions: guards.definitions,
       altered,
       filter,
+      isLeftOutAsSystemTable: leftOutAsSystemTable(config.blockAllowList, config),
       eventFilter,
       operatorFilter,
       expressionFilter,

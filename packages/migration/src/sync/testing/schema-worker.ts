@@ -97,6 +97,7 @@ export async function replicate(world: World, config: SubtaskConfig, history: Sc
       altered: null,
       operatorFilter: eventFilter,
       isFiltered,
+      isLeftOutAsSystemTable: () => false,
       mayHaveKeptRows: (schema, table) => isFiltered(schema, table) || eventFilter.hasRulesFor(schema, table),
       shadowRows: new ShadowRows(),
       operators,
