@@ -150,6 +150,11 @@ export const withinMariadb: Record<string, History> = {
     logged: "ALTER TABLE t ADD id INT AUTO_INCREMENT UNIQUE",
     stopsWith: 36061,
   },
+  "an account with a quote in its name gets a role and a password": {
+    copied: twoRows,
+    logged: `CREATE ROLE clerk; CREATE USER "o'brien"; GRANT clerk TO "o'brien"; SET DEFAULT ROLE clerk FOR "o'brien";
+      SET PASSWORD FOR "o'brien" = PASSWORD('x'); DROP USER "o'brien"; DROP ROLE clerk; UPDATE t SET a = 7`,
+  },
   "CREATE TABLE … SELECT logged as a statement": {
     copied: twoRows,
     logged: "SET binlog_format = STATEMENT; CREATE TABLE n AS SELECT k, UUID() u FROM t",

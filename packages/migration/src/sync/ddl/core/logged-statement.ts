@@ -21,10 +21,13 @@ export interface LoggingServer {
 
 export const sqlModeOf = ({ sqlMode }: QueryEvent, flavor: LoggingServer["flavor"]): string => sqlModeNames(sqlMode ?? 0n, flavor).join();
 
+/** MariaDB writes the names of accounts into these without escaping their quotes, so only the first words can be read. */
+const accountHead = /^SET (?:DEFAULT ROLE|PASSWORD)\b/;
+
 /** With the names as the server stores them. */
 export function outlineEvent(event: QueryEvent, server: LoggingServer): StatementOutline | null {
   const { flavor, sourceVersion: version } = server;
-  const outline = outlineStatement(event.sql, { flavor, version, sqlMode: sqlModeOf(event, flavor) });
+  const outline = outlineStatement(accountHead.exec(event.sql)?.[0] ?? event.sql, { flavor, version, sqlMode: sqlModeOf(event, flavor) });
   if (outline === null || server.lowerCaseTableNames !== 1) return outline;
   const names = outline.names.map((each) => ({
     ...each,
