@@ -234,3 +234,22 @@ test("an index is the same in another letter case, and its parts are still compa
     "index By_A: definition is index (a) in the source and index (b) in the target",
   ]);
 });
+
+const listed = (name: string, values: string) =>
+  `(a int NOT NULL, b int NOT NULL) PARTITION BY LIST COLUMNS (a, b) (PARTITION ${name} VALUES IN (${values}))`;
+
+test.each([
+  ["(n decimal(6,0) unsigned zerofill)", "(n decimal(6,0) unsigned)", "type is decimal(6) unsigned zerofill in the source"],
+  ["(n double unsigned zerofill)", "(n double unsigned)", "type is double unsigned zerofill in the source"],
+  ["(e enum('a','b','c'))", "(e enum('a,b','c'))", 'enum(a,b,c) in the source and enum("a,b",c) in the target'],
+  ["(t tinyint(1))", "(t tinyint(4))", "tinyint(1) in the source and tinyint in the target"],
+  ["(`Q1: sales` int)", "(`Q1: sales` bigint)", "column Q1: sales: type is int in the source and bigint in the target"],
+  ["(a int, UNIQUE KEY `by: a` (a))", "(a int)", "index by: a is only in the source"],
+  [listed("p", "(1,2),(3,4)"), listed("p", "(1,4),(3,2)"), "in (1,2),(3,4) in the source"],
+  [listed("`p 1`", "(1,2)"), listed("`p 1`", "(1,3)"), "p 1 in (1,2) in the source"],
+])("%s differs from %s", (ours, theirs, phrase) => {
+  const parse = (text: string) => parseCreateTable(`CREATE TABLE t ${text}`, { flavor: "mysql", schema: "s" });
+  expect(definitionDifferences(parse(ours), parse(theirs), { source: "mysql", target: "mysql" })).toEqual([
+    expect.stringContaining(phrase),
+  ]);
+});

@@ -5,6 +5,7 @@
 
 import {
   type ColumnDefinition,
+  type ColumnType,
   canonicalDefault,
   type DdlDialect,
   type ForeignKeyDefinition,
@@ -23,6 +24,7 @@ import {
   type ServerFlavor,
   sameName,
   type TableDefinition,
+  type TypeName,
   typeFacts,
   unhashedPart,
   unionParts,
@@ -54,8 +56,8 @@ interface Sides extends Families {
 /** JSON, UUID and INET: written as text, and stored in another form. */
 export const hasOwnForm = ({ type }: ColumnDefinition): boolean => type.name === "json" || typeFacts[type.name].textForm !== undefined;
 
-/** Each part of a table by its label, such as "column `a`: type", in a form that is equal where the servers behave alike. */
-type Facts = Map<string, string>;
+/** The details of each part of a table, such as the type of "column a", in a form that is equal where the servers behave alike. */
+type Facts = Map<string, Readonly<Record<string, string | undefined>>>;
 
 /** One phrase per difference; empty if there is none. */
 export function definitionDifferences(source: TableDefinition, target: TableDefinition, servers: Families): string[] {
@@ -64,13 +66,12 @@ export function definitionDifferences(source: TableDefinition, target: TableDefi
     standIns: servers.source === servers.target ? [] : [...source.columns, ...target.columns].filter(hasOwnForm),
   };
   const [ours, theirs] = [factsOf(source, families), factsOf(withSourceIndexNames(target, source), families)];
-  const isShared = (label: string) => [ours, theirs].every((facts) => facts.has(label.split(": ")[0] as string));
-  const differences = [...new Set([...ours.keys(), ...theirs.keys()])].flatMap((label) => {
-    const [own, other] = [ours.get(label), theirs.get(label)];
-    if (own === other) return [];
-    if (!label.includes(": ") && (own === undefined || other === undefined))
-      return [`${label} is only in the ${own === undefined ? "target" : "source"}`];
-    return isShared(label) ? [`${label} is ${own || "none"} in the source and ${other || "none"} in the target`] : [];
+  const differences = [...new Set([...ours.keys(), ...theirs.keys()])].flatMap((part) => {
+    const [own, other] = [ours.get(part), theirs.get(part)];
+    if (own === undefined || other === undefined) return [`${part} is only in the ${own === undefined ? "target" : "source"}`];
+    return Object.keys(own)
+      .filter((detail) => own[detail] !== other[detail])
+      .map((detail) => `${part}: ${detail} is ${own[detail] || "none"} in the source and ${other[detail] || "none"} in the target`);
   });
   return [
     ...differences,
@@ -287,20 +288,16 @@ function checksOf({ checks, columns }: TableDefinition, { target, standIns }: Si
 
 function factsOf(table: TableDefinition, families: Sides): Facts {
   const isSameFamily = families.source === families.target;
-  const facts: Facts = new Map([["table", ""]]);
-  const add = (part: string, details: Readonly<Record<string, string | undefined>> = {}) => {
-    facts.set(part, "");
-    for (const [name, value] of Object.entries(details)) if (value !== undefined) facts.set(`${part}: ${name}`, value);
-  };
+  const facts: Facts = new Map();
   // Only MariaDB has a place for the bounds of system versioning.
   const columns = table.columns.filter((column) => isSameFamily || !(isRowStart(column) || isRowEnd(column)));
-  for (const column of columns) add(`column ${column.name}`, columnFacts(column, families));
+  for (const column of columns) facts.set(`column ${column.name}`, columnFacts(column, families));
   for (const index of table.indexes)
-    add(`index ${index.name}`, { definition: indexText(index, columns, families), comment: index.comment });
-  for (const key of table.foreignKeys) add(keyLabel(key));
+    facts.set(`index ${index.name}`, { definition: indexText(index, columns, families), comment: index.comment });
+  for (const key of table.foreignKeys) facts.set(keyLabel(key), {});
   // A period refuses rows that end before they begin. Within a family it is among the options.
-  for (const option of isSameFamily ? [] : (table.options ?? [])) if (/^PERIOD FOR (?!SYSTEM_TIME )/.test(option)) add(option);
-  add("table", {
+  for (const option of isSameFamily ? [] : (table.options ?? [])) if (/^PERIOD FOR (?!SYSTEM_TIME )/.test(option)) facts.set(option, {});
+  facts.set("table", {
     "number of checks": String(checksOf(table, families).length),
     collation: collationOf(table.collation, families),
     comment: table.comment,
@@ -310,8 +307,8 @@ function factsOf(table: TableDefinition, families: Sides): Facts {
         : table.engine?.replace(/^Aria$/, families.target === "mariadb" ? "Aria" : "InnoDB").toLowerCase(),
     partitioning: partitioningText(table, families),
     options: isSameFamily ? optionsText(table) : undefined,
+    "column order": columns.map(({ name }) => name).join(),
   });
-  facts.set("table: column order", columns.map(({ name }) => name).join());
   return facts;
 }
 
@@ -324,11 +321,9 @@ function columnFacts(column: ColumnDefinition, families: Sides): Record<string, 
   const { type, generated } = column;
   const isSameFamily = families.source === families.target;
   const { name, length } = isSameFamily ? type : (typeFacts[type.name].textForm ?? (type.name === "json" ? longText : type));
-  const size = typeFacts[name].family === "integer" && type.zerofill !== true ? [] : [length, type.decimals || undefined];
-  const parameters = (type.members ?? size).filter((parameter) => parameter !== undefined).join();
   const isStandIn = findColumn(families.standIns, column.name) !== undefined;
   return {
-    type: `${name}${parameters === "" ? "" : `(${parameters})`}${type.unsigned ? " unsigned" : ""}`,
+    type: typeText(name, length, type),
     charset: isStandIn && name === "longtext" ? mapCharset(type.charset ?? "utf8mb4", families.target).name : undefined,
     collation: isStandIn || typeof type.collation !== "string" ? undefined : collationOf(type.collation, families),
     nullability: column.nullable ? "NULL" : "NOT NULL",
@@ -340,6 +335,15 @@ function columnFacts(column: ColumnDefinition, families: Sides): Record<string, 
     SRID: families.source === "mysql" ? type.srid?.toString() : undefined,
     attributes: isSameFamily ? column.attributes?.join(" ") : undefined,
   };
+}
+
+function typeText(name: TypeName, length: number | undefined, { members, decimals, unsigned, zerofill }: ColumnType): string {
+  // Drivers read it as a boolean. MySQL prints no other display width without ZEROFILL.
+  const isBoolean = name === "tinyint" && length === 1 && !unsigned;
+  const size = typeFacts[name].family === "integer" && !zerofill && !isBoolean ? [] : [length, decimals || undefined];
+  const parameters = members?.map((member) => (/^$|[,"]/.test(member) ? JSON.stringify(member) : member)) ?? size;
+  const list = parameters.filter((parameter) => parameter !== undefined).join();
+  return `${name}${list === "" ? "" : `(${list})`}${unsigned ? " unsigned" : ""}${zerofill ? " zerofill" : ""}`;
 }
 
 /** MySQL's DROP DEFAULT leaves a nullable column without any. MariaDB has no statement for that, and takes every insert that MySQL took. */
@@ -375,7 +379,7 @@ function defaultText({ defaultSql, type, generated, autoIncrement }: ColumnDefin
 }
 
 /** Servers print the same bytes as a string or in hex, and MySQL does not pad those of an expression. */
-function bytesText(literal: string, { name, length = 1 }: ColumnDefinition["type"]): string {
+function bytesText(literal: string, { name, length = 1 }: ColumnType): string {
   const hex = /^(?:0x|x')(\w*)/.exec(literal)?.[1] ?? Buffer.from(literal.startsWith("'") ? unquote(literal) : literal).toString("hex");
   const padded = name === "binary" ? hex.padEnd(length * 2, "0") : hex;
   return padded === "" ? "''" : `0x${padded.toLowerCase()}`;

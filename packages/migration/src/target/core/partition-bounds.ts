@@ -11,16 +11,25 @@ interface PartitionBound {
 const literals = /'(?:[^'\\]|''|\\.)*'|-?\b(?:0x\w+|\d+|NULL)\b/gi;
 
 export function partitionBounds(partitioning: string): PartitionBound[] {
-  return [...partitioning.matchAll(partitionValues)].map(([, name = "", relation, list = ""]) => {
+  return [...partitioning.matchAll(partitionValues)].map(([, quoted, bare = "", relation, list = ""]) => {
+    const name = quoted ?? bare;
     if (relation === undefined) return { name, bound: "default", isLiteral: true };
-    const values = (list.match(literals) ?? []).map(partitionValue);
+    const values = relation === "IN" ? listedValues(list) : valuesIn(list);
     const bound = relation === "IN" ? `in ${values.toSorted().join()}` : `< ${values.join()}`;
     return { name, bound: values.length === 0 ? "" : bound, isLiteral: /^\([\s(),]*$/.test(list.replaceAll(literals, "")) };
   });
 }
 
+const valuesIn = (text: string): string[] => (text.match(literals) ?? []).map(partitionValue);
+
+/** The values of a tuple stay together. */
+function listedValues(list: string): string[] {
+  const tuples = /^\(\s*\(/.test(list) ? list.match(/\((?:'(?:[^'\\]|''|\\.)*'|[^'()])*\)/g) : null;
+  return tuples?.map(valuesIn).map((values) => (values.length === 1 ? values.join() : `(${values.join()})`)) ?? valuesIn(list);
+}
+
 const partitionValues =
-  /\bPARTITION `?([^\s`]+)`? (?:DEFAULT\b|VALUES (IN|LESS THAN) ?)(\((?:'(?:[^'\\]|''|\\.)*'|[^'()]|\((?:'(?:[^'\\]|''|\\.)*'|[^'()])*\))*\))?/g;
+  /\bPARTITION (?:`((?:[^`]|``)+)`|([^\s`]+)) (?:DEFAULT\b|VALUES (IN|LESS THAN) ?)(\((?:'(?:[^'\\]|''|\\.)*'|[^'()]|\((?:'(?:[^'\\]|''|\\.)*'|[^'()])*\))*\))?/g;
 
 /** Servers print a date either as it was written or in full, and unusual text in hex or with their own escapes. */
 function partitionValue(literal: string): string {
