@@ -129,6 +129,45 @@ export function storedOldDatetime(bytes: Uint8Array, at: number): string {
   return written(0, putClock(gap + 1, Math.trunc(clock / 10_000), Math.trunc(clock / 100) % 100, clock % 100));
 }
 
+/** The bytes of MariaDB's own formats for fractions, from 5.3 to 10.0, by their digits. */
+export const scaledBytes = {
+  time: [3, 4, 4, 5, 5, 5, 6],
+  datetime: [5, 6, 6, 7, 7, 7, 8],
+  timestamp: [4, 5, 5, 6, 6, 7, 7],
+} as const;
+
+/** `fraction` counts in units of the last digit. */
+const withFraction = (text: string, fraction: number, digits: number): string => `${text}.${String(fraction).padStart(digits, "0")}`;
+
+/** TIME(digits) before MariaDB 10.1: big endian, in units of the last digit since -839:00:00. */
+export function storedScaledTime(bytes: Uint8Array, at: number, digits: number): string {
+  const unit = 10 ** digits;
+  const value = bigEndian(bytes, at, scaledBytes.time[digits] as number) - 839 * 3600 * unit;
+  const seconds = Math.trunc(Math.abs(value) / unit);
+  scratch[0] = dash;
+  const to = putClock(value < 0 ? 1 : 0, Math.trunc(seconds / 3600), Math.trunc(seconds / 60) % 60, seconds % 60);
+  return withFraction(written(0, to), Math.abs(value) % unit, digits);
+}
+
+/** DATETIME(digits) before MariaDB 10.1: big endian, in units of the last digit, with years of 13 months of 32 days. */
+export function storedScaledDatetime(bytes: Uint8Array, at: number, digits: number): string {
+  const lowBytes = (scaledBytes.datetime[digits] as number) - 4;
+  const value = (BigInt(bigEndian(bytes, at, 4)) << BigInt(8 * lowBytes)) + BigInt(bigEndian(bytes, at + 4, lowBytes));
+  const unit = 10n ** BigInt(digits);
+  const seconds = Number(value / unit);
+  const days = Math.trunc(seconds / 86_400);
+  const gap = putDate(0, Math.trunc(days / (13 * 32)), Math.trunc(days / 32) % 13, days % 32);
+  scratch[gap] = space;
+  const to = putClock(gap + 1, Math.trunc(seconds / 3600) % 24, Math.trunc(seconds / 60) % 60, seconds % 60);
+  return withFraction(written(0, to), Number(value % unit), digits);
+}
+
+/** TIMESTAMP(digits) before MariaDB 10.1: seconds u32 big endian, then the fraction in units of the last digit; in UTC. */
+export function storedScaledTimestamp(bytes: Uint8Array, at: number, digits: number): string {
+  const fraction = bigEndian(bytes, at + 4, fractionBytes(digits));
+  return withFraction(written(0, putEpoch(bigEndian(bytes, at, 4), fraction > 0)), fraction, digits);
+}
+
 let cachedDay = -1;
 const cachedDate = Buffer.alloc(10);
 

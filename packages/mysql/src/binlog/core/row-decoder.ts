@@ -11,10 +11,14 @@ import { quoteTable } from "../../core/quote.ts";
 import type { ColumnDefinition, TableDefinition } from "../../core/table.ts";
 import {
   fractionBytes,
+  scaledBytes,
   storedDate,
   storedDatetime,
   storedOldDatetime,
   storedOldTime,
+  storedScaledDatetime,
+  storedScaledTime,
+  storedScaledTimestamp,
   storedTime,
   storedTimestamp,
 } from "../../core/temporal.ts";
@@ -92,13 +96,16 @@ const step = {
   padded2: 30,
   compressed: 31,
   null: 32,
+  scaledTime: 33,
+  scaledDatetime: 34,
+  scaledTimestamp: 35,
 } as const;
 
 interface CompiledColumn {
   readonly step: number;
   /** Bytes, digits, precision << 8 | scale, or padded length, as the step needs. */
   readonly meta: number;
-  /** Bytes that a decimal takes. */
+  /** Bytes of a value, where the step does not tell. */
   readonly size: number;
   /** By number, for enum; by bit, for set. */
   readonly members: readonly ByteString[] | null;
@@ -450,6 +457,15 @@ class CompiledDecoder implements RowDecoder {
         const swapped = Buffer.from([bytes[at + 3] as number, bytes[at + 2] as number, bytes[at + 1] as number, bytes[at] as number]);
         return storedTimestamp(swapped, 0, 0);
       }
+      case step.scaledTime:
+        this.#at = at + column.size;
+        return storedScaledTime(bytes, at, column.meta);
+      case step.scaledDatetime:
+        this.#at = at + column.size;
+        return storedScaledDatetime(bytes, at, column.meta);
+      case step.scaledTimestamp:
+        this.#at = at + column.size;
+        return storedScaledTimestamp(bytes, at, column.meta);
       case step.bit: {
         this.#at = at + column.size;
         if (column.size <= 6) return bytes.readUIntBE(at, column.size);
@@ -569,6 +585,11 @@ function compileColumn(column: MappedColumn, definition: ColumnDefinition | unde
     members,
     isGenerated,
   });
+  // The log omits the fractional digits of the old temporal types, so only a definition reveals them.
+  const makeOld = (whole: number, scaled: number, sizes: readonly number[]) => {
+    const digits = fractionDigits(definition?.type.decimals ?? 0);
+    return digits === 0 ? make(whole) : make(scaled, digits, sizes[digits]);
+  };
   const { meta } = column;
   switch (column.type) {
     case columnType.tiny:
@@ -599,17 +620,11 @@ function compileColumn(column: MappedColumn, definition: ColumnDefinition | unde
     case columnType.newdate:
       return make(step.date);
     case columnType.time:
+      return makeOld(step.oldTime, step.scaledTime, scaledBytes.time);
     case columnType.datetime:
+      return makeOld(step.oldDatetime, step.scaledDatetime, scaledBytes.datetime);
     case columnType.timestamp:
-      // The log omits the fractional digits of these types, so only a definition reveals them.
-      if ((definition?.type.decimals ?? 0) > 0) {
-        throw new MalformedBinlogError(
-          `column ${definition?.name} stores fractional seconds in the format used before MariaDB 10.1: run ALTER TABLE … FORCE on the source with mysql56_temporal_format=ON`,
-        );
-      }
-      return make(
-        column.type === columnType.time ? step.oldTime : column.type === columnType.datetime ? step.oldDatetime : step.oldTimestamp,
-      );
+      return makeOld(step.oldTimestamp, step.scaledTimestamp, scaledBytes.timestamp);
     case columnType.time2:
       return make(step.time, fractionDigits(meta));
     case columnType.datetime2:
