@@ -26,7 +26,7 @@ import { commentVersion } from "../ddl/server-defaults.ts";
 import { hasZonedBound, namedDays, type TimeZones } from "../ddl/time-zones.ts";
 import { isCascading } from "../rows/core/foreign-key-roles.ts";
 import { keyOf } from "../rows/core/table-key.ts";
-import { convertedFromOtherType } from "./core/unlike-conversions.ts";
+import { isConverted, unlikeColumns } from "./core/unlike-conversions.ts";
 import { warnOfLostCascades } from "./lost-cascades.ts";
 
 const yearSeconds = 365 * 86_400;
@@ -34,7 +34,7 @@ const yearSeconds = 365 * 86_400;
 /** The target's definitions, by `keyOf` their source tables. */
 type TargetsBefore = ReadonlyMap<string, TableDefinition | null>;
 
-/** Call before a statement that may alter these tables. Between families, conversions have checks of their own. */
+/** Call before a statement that may alter these tables. */
 export async function readTargetsBefore(
   options: DdlHandlerOptions,
   places: readonly PlaceName[],
@@ -42,7 +42,7 @@ export async function readTargetsBefore(
 ): Promise<TargetsBefore> {
   const { tables, router } = options;
   const found = new Map<string, TableDefinition | null>();
-  for (const { schema, name } of serversOf(options).isOtherFamily ? [] : places) {
+  for (const { schema, name } of places) {
     const to = router.route(schema, name);
     if (tables.isWanted(schema, name))
       found.set(keyOf(schema, name), await tables.targetDefinition(to.schema, to.table, signal).catch(nullWhenClosed));
@@ -84,7 +84,7 @@ export async function warnOfLastingDoubts(
       reasons.push("it got a cascading foreign key during the copy, which read it and the parent table at different moments");
     const name = quoteTable(table.schema, table.name);
     for (const reason of reasons) definitions.warn(`${name} ${reason}`, () => dmErrors.rowsInDoubt([name, reason]));
-    if (before !== null) await warnUntilCompared(options, before, table, signal);
+    if (before !== null) await warnUntilCompared(options, before, table, logged, signal);
   }
   await warnOfLostCascades(options, changes, logged, signal);
 }
@@ -99,19 +99,37 @@ async function warnUntilCompared(
   options: DdlHandlerOptions & { readonly targetsBefore: TargetsBefore },
   before: TableDefinition,
   after: TableDefinition,
+  logged: LoggedDdl,
   signal: AbortSignal,
 ): Promise<void> {
   const reasons: string[] = [];
   const computed = addedColumns(before, after).find((added) => mayBeComputedDifferently(added, after, serversOf(options)));
   if (computed !== undefined)
     reasons.push(`the servers may compute the default of the new column ${quoteIdentifier(computed.name)} differently`);
-  const there = options.targetsBefore.get(keyOf(before.schema, before.name));
-  const converted = there == null ? undefined : convertedFromOtherType(before, after, there);
+  const converted = await convertedFromOtherType(options, before, after, logged, signal);
   if (converted !== undefined) reasons.push(`an ALTER has converted ${quoteIdentifier(converted)}, which had another type in the target`);
   const to = options.router.route(after.schema, after.name);
   const name = quoteTable(to.schema, to.table);
   if (reasons.length > 0 && (await hasRows(options.target, bytesOf(name), signal)))
     options.definitions.warn(comparedKey(name), () => dmErrors.rowsInDoubt([name, reasons.join(", and ")]));
+}
+
+async function convertedFromOtherType(
+  options: DdlHandlerOptions & { readonly targetsBefore: TargetsBefore },
+  before: TableDefinition,
+  after: TableDefinition,
+  logged: LoggedDdl,
+  signal: AbortSignal,
+): Promise<string | undefined> {
+  const { tables, router, target, targetsBefore } = options;
+  const was = targetsBefore.get(keyOf(before.schema, before.name));
+  if (was == null) return undefined;
+  const dialect = target.isTiDB ? "tidb" : target.flavor;
+  const unlike = unlikeColumns(before, was, dialect === options.flavor ? null : dialect);
+  if (unlike.length === 0) return undefined;
+  const to = router.route(after.schema, after.name);
+  const there = { before: was, after: (await tables.targetDefinition(to.schema, to.table, signal).catch(nullWhenClosed)) ?? was };
+  return unlike.find((column) => isConverted(column, { before, after }, there, logged.tryStatements() ?? []))?.name;
 }
 
 /** For a rebuilt ALTER. The tracker's definitions do not show how a default was written. */
@@ -199,9 +217,9 @@ function rewritesRows(before: TableDefinition, after: TableDefinition, logged: L
   if (/\bIGNORE\b/i.test(logged.event.sql) || logged.tryStatements()?.some(reusesColumnName) === true) return true;
   const lostNames = addedColumns(after, before).length > 0;
   const typeIn = ({ columns }: TableDefinition, name: string) => columns.find((column) => column.name === name)?.type;
-  const isConverted = ({ name, type }: ColumnDefinition) => JSON.stringify(typeIn(before, name) ?? type) !== JSON.stringify(type);
+  const isRetyped = ({ name, type }: ColumnDefinition) => JSON.stringify(typeIn(before, name) ?? type) !== JSON.stringify(type);
   const isRefilled = ({ autoIncrement }: ColumnDefinition) => lostNames || autoIncrement === true;
-  return after.columns.some(isConverted) || addedColumns(before, after).some(isRefilled);
+  return after.columns.some(isRetyped) || addedColumns(before, after).some(isRefilled);
 }
 
 /** None for a new table, which has no rows to fill. */

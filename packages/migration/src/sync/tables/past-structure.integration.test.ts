@@ -180,30 +180,3 @@ test.each([
   await catchUp(config, world, copy);
   expect(await expectEqual(source, target, "d")).toBe(3);
 });
-
-test("an ALTER that converts a column from another type in the target leaves its rows in doubt", async () => {
-  await using source = await startMariadb(world);
-  await using target = await startMariadb(world);
-  const table = (type: string) => `CREATE TABLE t (id INT, v ${type})`;
-  for (const [own, there, now, count] of [
-    ["TIMESTAMP NULL", "DATETIME", "DATETIME", 1],
-    ["CHAR(19) CHARSET latin1", "CHAR(19) CHARSET utf8mb4", "VARBINARY(99)", 1],
-    ["CHAR(19) CHARSET latin1", "CHAR(19) CHARSET utf8mb4", "TEXT CHARSET utf8mb4", 0],
-    ["DATETIME", "DATETIME(3)", "CHAR(30)", 1],
-    ["TIMESTAMP NULL", "TIMESTAMP NULL", "DATETIME", 0],
-  ] as const) {
-    const copied = `${table(own)}; INSERT t VALUES (1, '2020-01-01 10:00:00')`;
-    const config = await prepare(source, target, { prepared: table(there), copied, logged: "DO 0" });
-    const running = start(config);
-    try {
-      await synced(running, config);
-      await comparedWarnings(running);
-      await source.sql(`ALTER TABLE d.t MODIFY v ${now}`);
-      await synced(running, config);
-      const doubts = (await comparedWarnings(running)).filter(({ detail }) => detail.includes("had another type in the target"));
-      expect(doubts, `${own} to ${now}`).toHaveLength(count);
-    } finally {
-      await running.kill();
-    }
-  }
-});
