@@ -21,8 +21,8 @@ export interface CreateText {
   readonly schema: string;
   /** Sequences in the target that defaults name. */
   readonly sequences: readonly PlaceName[];
-  /** Columns that have no default, not even NULL: no text of CREATE TABLE says that. */
-  readonly withoutDefault: readonly string[];
+  /** See `clausesDroppingDefaults`. */
+  readonly afterwards: readonly string[];
 }
 
 /** Older servers omit a charset's default collation, and the Unicode defaults have since changed. */
@@ -31,12 +31,12 @@ const saysLessThanItMeans = /\b(?:CHARSET=|CHARACTER SET )(?:utf8|ucs2|utf16|utf
 /** Null if the text means something else at another server of the family. */
 export function createText(text: string, definition: TableDefinition, options: CreateTextOptions): CreateText | null {
   if (saysLessThanItMeans.test(text)) return null;
-  const lines = linesOf(withReferenceSystems(text, options.referenceSystems));
+  const complete = withReferenceSystems(text, options.referenceSystems);
+  const lines = linesOf(complete);
   const end = lines.findLastIndex((line) => line.startsWith(")"));
   const items = lines.slice(1, end).map((line) => line.replace(/,$/, ""));
   const omitted = [...options.without].flatMap((name) => ["KEY", "FULLTEXT KEY"].map((kind) => `  ${kind} ${quoteIdentifier(name)} `));
   const kept = items.filter((item) => !omitted.some((head) => item.startsWith(head)));
-  const withoutDefault: string[] = [];
   for (const column of definition.columns) {
     const head = `  ${quoteIdentifier(column.name)} `;
     const at = kept.findIndex((item) => item.startsWith(head));
@@ -44,7 +44,6 @@ export function createText(text: string, definition: TableDefinition, options: C
     if (item === undefined) continue;
     // AUTO_INCREMENT implicitly makes it NOT NULL.
     if (column.autoIncrement === true && !item.includes(" NOT NULL")) kept[at] = item.replace(" AUTO_INCREMENT", " AUTO_INCREMENT NULL");
-    if (hasNoDefault(column)) withoutDefault.push(column.name);
   }
   // ARCHIVE refuses ids below its counter, so let the copied rows advance it.
   const last = lines.slice(end).map((line) => (line.startsWith(") ENGINE=ARCHIVE ") ? withoutNextNumber(line) : line));
@@ -55,7 +54,23 @@ export function createText(text: string, definition: TableDefinition, options: C
     .filter(({ role }) => role === "sequence")
     .map((name) => options.routes.table(schemaOfName(name, outline, definition.schema), name.name));
   const { text: routed, schema } = writtenStatement(whole, outline, definition.schema, options.routes);
-  return { text: routed, schema, sequences, withoutDefault };
+  return { text: routed, schema, sequences, afterwards: clausesDroppingDefaults(complete, definition, options.flavor) };
+}
+
+/**
+ * No CREATE TABLE can say that a nullable column has no default, not even NULL, so that takes an ALTER with these clauses. `text` is the
+ * table as a server prints it.
+ */
+export function clausesDroppingDefaults(text: string, { columns }: TableDefinition, flavor: CreateTextOptions["flavor"]): string[] {
+  const lines = columns.some(hasNoDefault) ? linesOf(text).slice(1) : [];
+  return columns.flatMap((column, at) => {
+    const [name, line, previous] = [quoteIdentifier(column.name), lines[at], columns[at - 1]];
+    if (!hasNoDefault(column) || line?.startsWith(`  ${name} `) !== true) return [];
+    const drop = `ALTER COLUMN ${name} DROP DEFAULT`;
+    // MariaDB keeps the NULL, unless the statement also gives the column its place.
+    const place = previous === undefined ? "FIRST" : `AFTER ${quoteIdentifier(previous.name)}`;
+    return flavor === "mysql" ? [drop] : [`MODIFY ${line.trim().replace(/,$/, "")} ${place}`, drop];
+  });
 }
 
 /** Adds the reference systems of spatial columns, which MariaDB does not print. */

@@ -215,16 +215,13 @@ async function createByText(
     assignments[0] = "sql_mode = 'NO_ENGINE_SUBSTITUTION,ALLOW_INVALID_DATES,IGNORE_BAD_TABLE_OPTIONS'";
     assignments.push("innodb_strict_mode = 0");
   }
-  const { schema, sequences, withoutDefault } = written;
+  const { schema, sequences, afterwards } = written;
   const route = router.route(definition.schema, definition.name);
   const text = await withStoredKeyNames(target, written.text, route.table, signal);
   const run = async () => {
     const isMade = await target.ddl(bytesOf(text), { signal, schema, assignments, expects: [tableExists] });
-    if (!isMade || withoutDefault.length === 0) return isMade;
-    const changes = withoutDefault.map((column) => `ALTER COLUMN ${quoteIdentifier(bytesOf(column))} DROP DEFAULT`);
-    return await target.ddl(`ALTER TABLE ${targetName(route)} ${changes.join(", ")}`, {
-      signal,
-    });
+    if (isMade) await dropDefaults(target, route, afterwards, assignments, signal);
+    return isMade;
   };
   return await isKnownThere(async () => {
     // A dropped or excluded sequence must exist while the table is created.
@@ -238,6 +235,20 @@ async function createByText(
     } finally {
       for (const name of made) await target.ddl(`DROP SEQUENCE ${name}`, { signal });
     }
+  });
+}
+
+/** Runs `clausesDroppingDefaults`. If the target refuses them, it only takes more inserts, which the comparison of definitions reports. */
+export async function dropDefaults(
+  target: Target,
+  route: Route,
+  clauses: readonly string[],
+  assignments: readonly string[],
+  signal: AbortSignal,
+): Promise<void> {
+  if (clauses.length === 0) return;
+  await target.ddl(`ALTER TABLE ${targetName(route)} ${bytesOf(clauses.join(", "))}`, { signal, assignments }).catch((error: unknown) => {
+    if (refusalIn(error) === null) throw error;
   });
 }
 

@@ -2,11 +2,14 @@
  * For CREATE TABLE … SELECT, and for LIKE with a temporary table, the server logs a statement that it generates itself. Running
  * that statement under the logged session does not always produce the same table.
  */
-import { type QueryEvent, quoteTable, quoteText, sqlModeNames } from "@skein/mysql";
+import { isCodedError } from "@skein/base";
+import { parseCreateTable, type QueryEvent, quoteTable, quoteText, sqlModeNames, type TableDefinition } from "@skein/mysql";
+import { clausesDroppingDefaults } from "../../copy/core/create-text.ts";
+import { dropDefaults } from "../../copy/tables/structures.ts";
 import { dmErrors } from "../../errors.ts";
 import { excerpt } from "../core/excerpt.ts";
 import { outlineEvent } from "./core/logged-statement.ts";
-import { concernedNames } from "./core/written-statement.ts";
+import { concernedNames, type PlaceName } from "./core/written-statement.ts";
 import type { DdlHandlerOptions } from "./ddl-options.ts";
 import { inheritedCollation } from "./unlogged-options.ts";
 
@@ -47,6 +50,26 @@ function warnOfLostEmoji(options: DdlHandlerOptions, event: QueryEvent): void {
     const name = `${quoteTable(place.schema, place.name)}.${column}`;
     options.definitions.warn(`emoji ${name}`, () => dmErrors.unprintableMember([name]));
   }
+}
+
+/** Call after the statement has created the table. A column from an outer join or an aggregate may have no default at all. */
+export async function dropImpliedDefaults(
+  { target, router, flavor }: DdlHandlerOptions,
+  { schema, name }: PlaceName,
+  event: QueryEvent,
+  assignments: readonly string[],
+  signal: AbortSignal,
+): Promise<void> {
+  if (flavor !== "mariadb" || !isCreateSelect(event)) return;
+  let definition: TableDefinition;
+  try {
+    definition = parseCreateTable(event.sql, { flavor, schema });
+  } catch (error) {
+    // The parser knows less than the server.
+    if (isCodedError(error)) return;
+    throw error;
+  }
+  await dropDefaults(target, router.route(schema, name), clausesDroppingDefaults(event.sql, definition, flavor), assignments, signal);
 }
 
 /** No other CREATE TABLE is logged inside a transaction. */

@@ -14,6 +14,7 @@ import { encodingDifference } from "./core/session-differences.ts";
 import { type PlaceName, writtenStatement } from "./core/written-statement.ts";
 import { type DdlOutcome, nothingDone } from "./ddl-options.ts";
 import { wasThereErrors } from "./ddl-steps.ts";
+import { dropImpliedDefaults } from "./generated-create.ts";
 import { LoggedDdl } from "./logged-ddl.ts";
 import { ReadBack } from "./read-back.ts";
 import { RebuiltDdl, type RebuiltDdlOptions } from "./rebuilt/rebuilt-ddl.ts";
@@ -120,6 +121,7 @@ export async function runAsWritten(
     },
     signal,
   );
+  if (isCreate && outcome !== "wasThere") await dropImpliedDefaults(options, place, event, session, signal);
   tables.forget(names.length > 0 ? routed : undefined);
   // A server drops none of several tables if a route has given two of them one name.
   if (outcome === "wasThere" && outline.what === "drop table" && names.length > 1)

@@ -346,7 +346,7 @@ function typeText(name: TypeName, length: number | undefined, { members, decimal
   return `${name}${list === "" ? "" : `(${list})`}${unsigned ? " unsigned" : ""}${zerofill ? " zerofill" : ""}`;
 }
 
-/** MySQL's DROP DEFAULT leaves a nullable column without any. MariaDB has no statement for that, and takes every insert that MySQL took. */
+/** MySQL's DROP DEFAULT leaves a nullable column without any. MariaDB's leaves NULL, so it takes every insert that MySQL took. */
 function getsDefaultNull({ nullable, generated }: ColumnDefinition, { source, target }: Families): boolean {
   return nullable && generated === undefined && source === "mysql" && target === "mariadb";
 }

@@ -123,3 +123,23 @@ test("the emoji that MariaDB's CREATE TABLE … SELECT loses in a default is rep
     { code: 26102, detail: expect.stringContaining("`d`.`u`.`s`") },
   ]);
 });
+
+test("within MariaDB, a column from an outer join or an aggregate has no default in the target either", async () => {
+  const made = (name: string) => `CREATE TABLE ${name} (KEY (\`größe\`)) SELECT b.\`größe\`, a.id, b.e, MAX(a.id) top, b.t
+    FROM t a LEFT JOIN t b ON FALSE; INSERT ${name} (id, \`größe\`, e, top, t) VALUES (2, 3, 'é', 4, 'x');`;
+  const table = "CREATE TABLE t (id INT NOT NULL, `größe` INT NOT NULL, e ENUM('é') NOT NULL COMMENT 'a,', t TEXT NOT NULL);";
+  const history = {
+    copied: `${table} INSERT t VALUES (1, 1, 'é', ''); ${made("copied")}`,
+    logged: `${made("logged")} SET binlog_row_image = MINIMAL, sql_mode = ''; INSERT logged (id) VALUES (5); ALTER TABLE logged ADD n INT`,
+  };
+  for (const [source, target] of [
+    [mariadb10, mariadb11],
+    [mariadb11, mariadb10],
+  ] as const) {
+    expect(await reportedDifferences(source, target, history)).toEqual([]);
+    for (const name of ["copied", "logged"])
+      await expect(target.sql(`SET sql_mode = STRICT_ALL_TABLES; INSERT d.${name} (id) VALUES (9)`)).rejects.toThrow(
+        "doesn't have a default",
+      );
+  }
+});
