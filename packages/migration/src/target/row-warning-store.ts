@@ -21,6 +21,9 @@ export const comparedKey = (id: string): string => `${id} compared`;
 /** The same for a warning that the target may have too many rows. A comparison that has to ignore such rows leaves it. */
 export const surplusKey = (id: string): string => `${id} surplus`;
 
+/** The same for a warning that equal counts withdraw. */
+export const countedKey = (id: string): string => `${id} counted`;
+
 /** The copy and replication may both find that a table has missed its filters. With one key, the status shows that once. */
 export const pastFiltersKey = (table: string): string => `${table} copied anew`;
 

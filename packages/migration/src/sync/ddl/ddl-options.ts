@@ -32,7 +32,7 @@ export interface DdlHandlerOptions {
   readonly tables: Tables;
   readonly places: Pick<TablePlaces, "hasBegun">;
   readonly temporary: TemporaryTables;
-  readonly definitions: Pick<DefinitionGuard, "mark" | "markSchemas" | "warn">;
+  readonly definitions: Pick<DefinitionGuard, "mark" | "markSchemas" | "warn" | "standing">;
   /** Null if the task does not compare rows after schema changes. */
   readonly altered: ComparisonQueue | null;
   readonly filter: TableFilter;

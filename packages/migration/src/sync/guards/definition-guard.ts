@@ -137,6 +137,11 @@ export class DefinitionGuard {
     this.#rowWarnings.raise(key, warning);
   }
 
+  /** The warning with that key; null if there is none. */
+  standing(key: string): CodedError | null {
+    return this.#rowWarnings.get(key);
+  }
+
   /** Certain differences come before possible ones. `altered` are the tables whose rows are still to be compared; null if unknown. */
   status(altered: readonly PlaceName[] | null): Pick<SyncStatus, "warnings" | "uncomparedTables"> {
     const all = [...this.#warned].sort(([a], [b]) => (a < b ? -1 : 1)).flatMap(([, { warnings }]) => warnings);

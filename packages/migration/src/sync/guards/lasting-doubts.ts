@@ -28,6 +28,7 @@ import { isCascading } from "../rows/core/foreign-key-roles.ts";
 import { keyOf } from "../rows/core/table-key.ts";
 import { isConverted, unlikeColumns } from "./core/unlike-conversions.ts";
 import { warnOfLostCascades } from "./lost-cascades.ts";
+import { warnOfMovedRows } from "./moved-doubts.ts";
 
 const yearSeconds = 365 * 86_400;
 
@@ -87,6 +88,7 @@ export async function warnOfLastingDoubts(
     if (before !== null) await warnUntilCompared(options, before, table, logged, signal);
   }
   await warnOfLostCascades(options, changes, logged, signal);
+  if (logged.outline !== null) warnOfMovedRows(options, logged.outline, event);
 }
 
 function serversOf({ target, flavor, sourceVersion }: DdlHandlerOptions) {

@@ -25,7 +25,7 @@ import type { SubtaskConfig } from "../../config/subtask-config.ts";
 import { dmErrors, isServerFault } from "../../errors.ts";
 import type { Router } from "../../filter/core/router.ts";
 import type { TaskSubtasks } from "../../shard/key-collisions.ts";
-import { comparedKey, surplusKey } from "../../target/row-warning-store.ts";
+import { comparedKey, countedKey, surplusKey } from "../../target/row-warning-store.ts";
 import type { Target } from "../../target/target.ts";
 import type { FilterEffects } from "../ddl/core/filter-effects.ts";
 import type { WrittenRows } from "../rows/core/written-rows.ts";
@@ -82,8 +82,6 @@ const passesPerWhole = oneStatementRowsMax / sampleRows;
 const pollMs = 200;
 const retryMs = 5000;
 const triesMax = 3;
-
-const countedKey = (id: string): string => `${id} counted`;
 
 export class RowGuard {
   readonly #options: RowGuardOptions;

@@ -93,7 +93,7 @@ export async function replicate(world: World, config: SubtaskConfig, history: Sc
       history: { since },
       tables,
       temporary: new TemporaryTables([]),
-      definitions: { mark: () => {}, markSchemas: () => {}, warn: () => {} },
+      definitions: { mark: () => {}, markSchemas: () => {}, warn: () => {}, standing: () => null },
       altered: null,
       operatorFilter: eventFilter,
       isFiltered,

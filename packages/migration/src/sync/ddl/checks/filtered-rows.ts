@@ -1,9 +1,9 @@
 /** Filters go by a table's name, so rows that they kept from the target may turn up under a name whose rows are wanted. */
-import { type QueryEvent, quoteTable, type StatementOutline, schemaOfName } from "@skein/mysql";
+import { type QueryEvent, quoteTable, type StatementOutline } from "@skein/mysql";
 import { dmErrors } from "../../../errors.ts";
 import { rowEvents } from "../../../filter/core/event-filter.ts";
 import { pastFiltersKey } from "../../../target/row-warning-store.ts";
-import { renamesOf } from "../core/rename-evidence.ts";
+import { exchangesOf, renamesOf } from "../core/rename-evidence.ts";
 import type { PlaceName } from "../core/written-statement.ts";
 import type { DdlHandlerOptions } from "../ddl-options.ts";
 
@@ -13,17 +13,7 @@ export function warnOfFilteredRows(
   outline: StatementOutline,
   event: QueryEvent,
 ): void {
-  const [subject, exchanged] = ["subject", "exchanged"].map((role) => {
-    const found = outline.names.find((each) => each.role === role);
-    return found && { schema: schemaOfName(found, outline, event.schema), name: found.name };
-  });
-  const moves =
-    subject && exchanged
-      ? [
-          { from: subject, to: exchanged },
-          { from: exchanged, to: subject },
-        ]
-      : renamesOf(outline, event.schema);
+  const moves = [...exchangesOf(outline, event.schema), ...renamesOf(outline, event.schema)];
   const ignores = ({ schema, name }: PlaceName, eventType: string) => eventFilter.decide({ schema, table: name, eventType }) === "ignore";
   // The target runs the tool's ALTER instead.
   if (moves.some(({ from, to }) => online?.isToolRename(from.schema, from.name, to.name) === true)) return;

@@ -25,6 +25,19 @@ export function renamesOf(outline: StatementOutline, defaultSchema: string): rea
   return renames;
 }
 
+/** Both directions of a statement that moves rows between a partition and a table. */
+export function exchangesOf(outline: StatementOutline, defaultSchema: string): readonly Rename[] {
+  const [subject, exchanged] = ["subject", "exchanged"].map((role) => {
+    const found = outline.names.find((each) => each.role === role);
+    return found && { schema: schemaOfName(found, outline, defaultSchema), name: found.name };
+  });
+  if (subject === undefined || exchanged === undefined) return [];
+  return [
+    { from: subject, to: exchanged },
+    { from: exchanged, to: subject },
+  ];
+}
+
 /** The source's current tables by `keyOf`, with the second in which each got its name; null if unknown. */
 export type Present = ReadonlyMap<string, number | null>;
 
