@@ -1,7 +1,7 @@
 import { type DatabaseServer, openSql, type SqlSession, startMariadb, startMysql } from "@skein/servers";
 import { afterAll, beforeAll, describe, expect, test } from "vitest";
 import { testSubtask } from "../../testing/subtask.ts";
-import { catchUp, prepare } from "../testing/history.ts";
+import { catchUp, doubtsOf, prepare } from "../testing/history.ts";
 import { expectEqual, expectSameStructures, start, synced, world } from "../testing/running-unit.ts";
 
 const until = (holds: () => Promise<boolean>) => expect.poll(holds, { timeout: 30_000, interval: 5 }).toBe(true);
@@ -143,6 +143,15 @@ describe("a run that ends between a DDL and its checkpoint", () => {
     expect(await mariadb.sql("SHOW TABLES FROM d LIKE 'told'")).toHaveLength(1);
     await mariadb.sql("DROP TABLE d.told");
     expect(await expectSameStructures(source, mariadb, "d")).toBe(1);
+  });
+
+  test("an ALTER IGNORE that an earlier run has carried out leaves the rows in doubt", async () => {
+    const config = await prepare(source, mariadb, {
+      copied: "CREATE TABLE t (a INT, b INT); INSERT INTO t VALUES (1, 1), (2, 1), (3, 1), (4, 1), (1, 2)",
+      logged: "UPDATE t SET b = 3 WHERE b = 1; ALTER IGNORE TABLE t ADD UNIQUE (a)",
+    });
+    await expect(catchUp(config)).rejects.toMatchObject({ code: 36061 });
+    expect(await doubtsOf(config)).toMatchObject([{ code: 36173, detail: expect.stringContaining("interrupted at an ALTER IGNORE") }]);
   });
 
   test("a corrected replacement does not repeat the statements that it shares with the first", async () => {

@@ -6,15 +6,23 @@
 import { quoteIdentifier, quoteTable, type TableDefinition } from "@skein/mysql";
 import { dmErrors } from "../../../errors.ts";
 import { bytesOf } from "../../../target/core/meta-tables.ts";
+import { comparedKey } from "../../../target/row-warning-store.ts";
 import { isMissingColumn, isMissingTable } from "../../../target/target-errors.ts";
 import type { DdlHandlerOptions } from "../ddl-options.ts";
+import type { DdlSteps } from "../ddl-steps.ts";
 import { lacksOrder } from "./row-numbers.ts";
 
 const comparedRowsMax = 1_000_000;
 
 /** Call before the statement, and the result after it: that throws 36061 if the source still has a row that the target dropped. */
 export async function watchDroppedRows(
-  { source, target, router }: Pick<DdlHandlerOptions, "source" | "target" | "router">,
+  {
+    source,
+    target,
+    router,
+    definitions,
+    steps,
+  }: Pick<DdlHandlerOptions, "source" | "target" | "router" | "definitions"> & { readonly steps: DdlSteps },
   sql: string,
   table: TableDefinition | undefined,
   signal: AbortSignal,
@@ -24,6 +32,12 @@ export async function watchDroppedRows(
   const digestsOf = (schema: string, name: string) =>
     `SELECT LEFT(MD5(CONCAT_WS(',',${values.join()})),16) FROM ${quoteTable(schema, name)} LIMIT ${comparedRowsMax}`;
   const route = router.route(table.schema, table.name);
+  // An earlier run may have dropped the rows, and what the table had before is gone with it.
+  if (steps.hasPassedChecks) {
+    const name = quoteTable(route.schema, route.table);
+    const reason = "the task was interrupted at an ALTER IGNORE, which may have kept other duplicates than in the source";
+    definitions.warn(comparedKey(name), () => dmErrors.rowsInDoubt([name, reason]));
+  }
   const inTarget = () => digests(target.query(bytesOf(digestsOf(route.schema, route.table)), signal));
   const before = await inTarget();
   return async () => {
