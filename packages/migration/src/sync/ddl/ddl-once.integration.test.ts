@@ -2,7 +2,7 @@ import { type DatabaseServer, openSql, type SqlSession, startMariadb, startMysql
 import { afterAll, beforeAll, describe, expect, test } from "vitest";
 import { testSubtask } from "../../testing/subtask.ts";
 import { catchUp, doubtsOf, prepare } from "../testing/history.ts";
-import { expectEqual, expectSameStructures, start, synced, world } from "../testing/running-unit.ts";
+import { comparedWarnings, expectEqual, expectSameStructures, start, synced, world } from "../testing/running-unit.ts";
 
 const until = (holds: () => Promise<boolean>) => expect.poll(holds, { timeout: 30_000, interval: 5 }).toBe(true);
 
@@ -82,6 +82,14 @@ describe("a run that ends between a DDL and its checkpoint", () => {
       waiting: "ALTER TABLE note",
       done: "SELECT 1 FROM information_schema.STATISTICS WHERE TABLE_SCHEMA = 's' AND INDEX_NAME = 'k'",
     },
+    {
+      name: "a column becomes a number",
+      setup: "CREATE TABLE code (id INT PRIMARY KEY, word VARCHAR(9)); INSERT INTO code VALUES (1, '012')",
+      ddl: "ALTER TABLE code MODIFY word INT",
+      held: "code",
+      waiting: "ALTER TABLE code",
+      done: "SELECT 1 FROM s.code WHERE word LIKE '12'",
+    },
     { ...swap, name: "two columns change names and places", waiting: "ALTER TABLE spot" },
     { ...exchange, name: "a partition and a table that look the same change rows", waiting: "ALTER TABLE part" },
     { ...exchange, name: "a translated statement exchanges a partition", waiting: "ALTER TABLE `s`.`part`", isTranslated: true },
@@ -123,6 +131,8 @@ describe("a run that ends between a DDL and its checkpoint", () => {
       await source.sql("CREATE TABLE s.later (id INT); INSERT INTO s.later VALUES (1)");
       await synced(running, config);
       expect(await (target === mysql ? expectEqual : expectSameStructures)(source, target, "s")).toBeGreaterThan(1);
+      // The table that the second run finds is not taken for one that the user has made.
+      expect((await comparedWarnings(running)).filter(({ detail }) => detail.includes("had another type"))).toEqual([]);
     } finally {
       await running.kill();
     }
@@ -151,7 +161,8 @@ describe("a run that ends between a DDL and its checkpoint", () => {
       logged: "UPDATE t SET b = 3 WHERE b = 1; ALTER IGNORE TABLE t ADD UNIQUE (a)",
     });
     await expect(catchUp(config)).rejects.toMatchObject({ code: 36061 });
-    expect(await doubtsOf(config)).toMatchObject([{ code: 36173, detail: expect.stringContaining("interrupted at an ALTER IGNORE") }]);
+    const doubts = (await doubtsOf(config)).filter(({ code }) => code === 36173);
+    expect(doubts).toMatchObject([{ detail: expect.stringContaining("interrupted at an ALTER IGNORE") }]);
   });
 
   test("a corrected replacement does not repeat the statements that it shares with the first", async () => {

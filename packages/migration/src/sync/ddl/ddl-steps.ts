@@ -7,7 +7,7 @@
  */
 
 import { hexDigest } from "@skein/base";
-import { type DdlStatement, type Position, type QueryEvent, quoteTable } from "@skein/mysql";
+import { type DdlStatement, type Position, type QueryEvent, quoteIdentifier, quoteTable, type TableDefinition } from "@skein/mysql";
 import { withoutNextNumber } from "../../copy/core/counter-text.ts";
 import { classifyTargetErrno } from "../../target/core/classify.ts";
 import { bytesOf, metaTableOptions, textLiteral, textOf } from "../../target/core/meta-tables.ts";
@@ -15,6 +15,7 @@ import { type JobWaiter, untilJobsEnd } from "../../target/ddl-jobs.ts";
 import type { Target } from "../../target/target.ts";
 import { isMissingTable, refusalIn } from "../../target/target-errors.ts";
 import type { OperatorKind } from "../core/operators.ts";
+import { tryCreateTable } from "./core/logged-statement.ts";
 import type { PlaceName } from "./core/written-statement.ts";
 
 /** By name: the CREATE statement, or null where there is no such table. */
@@ -99,6 +100,12 @@ export class DdlSteps {
   /** A previous run got as far as the next step. It has passed the checks before it, and the table may already have changed. */
   get hasPassedChecks(): boolean {
     return (this.#record?.step ?? -1) >= this.#next;
+  }
+
+  /** A table of the target as it was before the step that a previous run began; null if there is no readable record of it. */
+  tableBefore(schema: string, name: string): TableDefinition | null {
+    const text = this.#record?.before[quoteTable(schema, name)];
+    return text == null ? null : tryCreateTable(`CREATE TABLE ${quoteIdentifier(name)} ${text}`, { schema, flavor: this.#target.flavor });
   }
 
   /** The steps that follow are those of this statement, or of one part of it. */

@@ -143,7 +143,12 @@ export class DdlHandler {
     refuseStrayInstructions(this.#options, place.start, event);
     await this.#steps.begin(event, signal);
     const mayAlter = outline?.what === "alter table" || (outline?.what === "rename table" && this.#options.online !== null);
-    const targetsBefore = await readTargetsBefore(this.#options, mayAlter ? concernedNames(outline, event.schema) : [], signal);
+    const targetsBefore = await readTargetsBefore(
+      this.#options,
+      this.#steps,
+      mayAlter ? concernedNames(outline, event.schema) : [],
+      signal,
+    );
     const outcome = await (shards === null
       ? this.#instructed(logged, place.start, null, signal)
       : this.#sharded(shards, logged, place, signal));

@@ -2,13 +2,12 @@
  * For CREATE TABLE … SELECT, and for LIKE with a temporary table, the server logs a statement that it generates itself. Running
  * that statement under the logged session does not always produce the same table.
  */
-import { isCodedError } from "@skein/base";
-import { parseCreateTable, type QueryEvent, quoteTable, quoteText, sqlModeNames, type TableDefinition } from "@skein/mysql";
+import { type QueryEvent, quoteTable, quoteText, sqlModeNames } from "@skein/mysql";
 import { clausesDroppingDefaults } from "../../copy/core/create-text.ts";
 import { dropDefaults } from "../../copy/tables/structures.ts";
 import { dmErrors } from "../../errors.ts";
 import { excerpt } from "../core/excerpt.ts";
-import { outlineEvent } from "./core/logged-statement.ts";
+import { outlineEvent, tryCreateTable } from "./core/logged-statement.ts";
 import { concernedNames, type PlaceName } from "./core/written-statement.ts";
 import type { DdlHandlerOptions } from "./ddl-options.ts";
 import { inheritedCollation } from "./unlogged-options.ts";
@@ -60,15 +59,8 @@ export async function dropImpliedDefaults(
   assignments: readonly string[],
   signal: AbortSignal,
 ): Promise<void> {
-  if (flavor !== "mariadb" || !isCreateSelect(event)) return;
-  let definition: TableDefinition;
-  try {
-    definition = parseCreateTable(event.sql, { flavor, schema });
-  } catch (error) {
-    // The parser knows less than the server.
-    if (isCodedError(error)) return;
-    throw error;
-  }
+  const definition = flavor === "mariadb" && isCreateSelect(event) ? tryCreateTable(event.sql, { flavor, schema }) : null;
+  if (definition === null) return;
   await dropDefaults(target, router.route(schema, name), clausesDroppingDefaults(event.sql, definition, flavor), assignments, signal);
 }
 

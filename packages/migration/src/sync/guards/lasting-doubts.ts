@@ -21,6 +21,7 @@ import { reusesColumnName } from "../ddl/core/reused-names.ts";
 import { mayBeComputedDifferently, mayBeMisread } from "../ddl/core/unportable-defaults.ts";
 import type { PlaceName } from "../ddl/core/written-statement.ts";
 import type { DdlHandlerOptions } from "../ddl/ddl-options.ts";
+import type { DdlSteps } from "../ddl/ddl-steps.ts";
 import type { LoggedDdl } from "../ddl/logged-ddl.ts";
 import { commentVersion } from "../ddl/server-defaults.ts";
 import { hasZonedBound, namedDays, type TimeZones } from "../ddl/time-zones.ts";
@@ -38,6 +39,7 @@ type TargetsBefore = ReadonlyMap<string, TableDefinition | null>;
 /** Call before a statement that may alter these tables. */
 export async function readTargetsBefore(
   options: DdlHandlerOptions,
+  steps: Pick<DdlSteps, "tableBefore">,
   places: readonly PlaceName[],
   signal: AbortSignal,
 ): Promise<TargetsBefore> {
@@ -45,8 +47,9 @@ export async function readTargetsBefore(
   const found = new Map<string, TableDefinition | null>();
   for (const { schema, name } of places) {
     const to = router.route(schema, name);
-    if (tables.isWanted(schema, name))
-      found.set(keyOf(schema, name), await tables.targetDefinition(to.schema, to.table, signal).catch(nullWhenClosed));
+    if (!tables.isWanted(schema, name)) continue;
+    const recorded = steps.tableBefore(to.schema, to.table);
+    found.set(keyOf(schema, name), recorded ?? (await tables.targetDefinition(to.schema, to.table, signal).catch(nullWhenClosed)));
   }
   return found;
 }

@@ -1,13 +1,16 @@
 /** Reads a statement of the binlog as the server did: by its version, and in the SQL mode of the statement's session. */
+import { isCodedError } from "@skein/base";
 import {
   type DdlStatement,
   lowerName,
   mapSpellings,
   outlineStatement,
+  parseCreateTable,
   parseStatements,
   type QueryEvent,
   type StatementOutline,
   sqlModeNames,
+  type TableDefinition,
 } from "@skein/mysql";
 import { concernedNames } from "./written-statement.ts";
 
@@ -44,6 +47,16 @@ export function outlineEvent(event: QueryEvent, server: LoggingServer): Statemen
 export function parseAsServer(sql: string, server: LoggingServer, sqlMode = ""): DdlStatement[] {
   const statements = parseStatements(sql, { flavor: server.flavor, version: server.sourceVersion, sqlMode });
   return server.lowerCaseTableNames === 1 ? statements.map((statement) => mapSpellings(statement, lowerName)) : statements;
+}
+
+/** A table as a server has printed it. Null if the parser, which knows less than the server, cannot read it. */
+export function tryCreateTable(text: string, options: Parameters<typeof parseCreateTable>[1]): TableDefinition | null {
+  try {
+    return parseCreateTable(text, options);
+  } catch (error) {
+    if (isCodedError(error)) return null;
+    throw error;
+  }
 }
 
 /** MariaDB logs a CREATE OR REPLACE that fails once it has dropped the old table. */
