@@ -3,6 +3,7 @@
 import {
   type AlterTable,
   type ColumnDefinition,
+  findColumn,
   type QueryEvent,
   quoteIdentifier,
   quoteTable,
@@ -111,6 +112,9 @@ async function warnUntilCompared(
   const computed = addedColumns(before, after).find((added) => mayBeComputedDifferently(added, after, serversOf(options)));
   if (computed !== undefined)
     reasons.push(`the servers may compute the default of the new column ${quoteIdentifier(computed.name)} differently`);
+  const widened = after.columns.find(({ name, type }) => type.name === "inet6" && findColumn(before.columns, name)?.type.name === "inet4");
+  if (widened !== undefined && serversOf(options).isOtherVersion)
+    reasons.push(`not all versions can convert the INET4 addresses of ${quoteIdentifier(widened.name)} to INET6`);
   const converted = await convertedFromOtherType(options, before, after, logged, signal);
   if (converted !== undefined) reasons.push(`an ALTER has converted ${quoteIdentifier(converted)}, which had another type in the target`);
   const to = options.router.route(after.schema, after.name);
