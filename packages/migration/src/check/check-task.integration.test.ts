@@ -275,6 +275,9 @@ describe.each([
     expect(await text(false)).not.toMatch(/lacks indexes|code=26113/);
     await target.sql("ALTER TABLE target_db.half ADD KEY other (v)");
     expect(await text(true)).not.toContain("lacks indexes");
+    await server.sql("ALTER TABLE half.t ADD n INT");
+    expect(await text(false)).toMatch(/column `n` .* is not in the target's .*; ignore this if an ALTER is still to be replicated/);
+    expect(await text(true)).not.toContain("still to be replicated");
   });
 
   test("a misspelt table gets a warning", async () => {

@@ -46,6 +46,12 @@ import {
 
 const warning = ({ message }: { readonly message: string }): CheckProblem => ({ severity: "warn", short_error: message });
 
+/** The source is read as it is now, and the target as the task has left it. */
+const unlessBehind = (problem: CheckProblem): CheckProblem =>
+  problem.severity === "warn"
+    ? { ...problem, short_error: `${problem.short_error}; ignore this if an ALTER is still to be replicated` }
+    : problem;
+
 interface Start {
   /** The task is about to copy its tables from the beginning. */
   readonly isFresh: boolean;
@@ -164,7 +170,9 @@ export async function structureProblems(
           isFresh && !subtask.mode.startsWith("load") ? "fail" : "warn",
         ),
         ...risks.map(warning),
-        ...targetProblems(own.definition, there, { schema, table }, columns),
+        ...targetProblems(own.definition, there, { schema, table }, columns).map((each) =>
+          isBegun && replicates ? unlessBehind(each) : each,
+        ),
       );
     }
     if (subtask.mode !== "dump") problems.push(...keyOrderRisks(keys, migration).map(warning));
