@@ -19,6 +19,12 @@ export const comparisonErrors = {
     () => "the plan does not match the rows as they are now, so it was not applied",
     "Please add `--all-rows` if the plan was made with it, or run `validation repair` without `--apply` for a new plan.",
   ),
+  repairTooLarge: validator(
+    43115,
+    (bytes: number, bytesMax: number) =>
+      `the repair of one row takes a statement of ${bytes} bytes, and the target's max_allowed_packet is ${bytesMax}`,
+    "Nothing was changed. Please raise `max_allowed_packet` in the target, and apply the plan again.",
+  ),
   rowsDiffer: validator(
     43104,
     (task: string) => `the source and target of task ${task} differ`,

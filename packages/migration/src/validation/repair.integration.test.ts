@@ -30,6 +30,21 @@ test("a repair sets members of an ENUM or SET that their names do not tell apart
   ]);
 });
 
+test("a repair that exceeds the target's packet size says so, and works once that is raised", async () => {
+  await using source = await startMariadb(world);
+  await using target = await startMariadb(world);
+  const copied = "CREATE TABLE t (a LONGTEXT, b LONGTEXT); INSERT t VALUES (REPEAT('a', 700000), REPEAT('b', 700000))";
+  const config = await prepare(source, target, { copied, logged: "DO 0" });
+  await target.sql("DELETE FROM d.t; SET GLOBAL max_allowed_packet = 1048576");
+  await using task = runningTask(config);
+  await synced(task.running, config);
+
+  const { plan } = await repair(task, { allRows: true, apply: "" }, never);
+  await expect(repair(task, { allRows: true, apply: plan }, never)).rejects.toMatchObject({ code: 43115 });
+  await target.sql("SET GLOBAL max_allowed_packet = 4194304");
+  expect(await repair(task, { allRows: true, apply: plan }, never)).toMatchObject({ repaired: 1, remaining: [] });
+});
+
 describe("rows that only the target has", () => {
   let source: DatabaseServer;
   let target: DatabaseServer;

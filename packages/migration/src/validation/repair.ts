@@ -12,6 +12,7 @@ import type { Confirmed, LiveComparison } from "../compare/live-comparison.ts";
 import type { Servers } from "../compare/servers.ts";
 import { drain, openTaskComparison, type RunningTask, serversOf, settle } from "../compare/task-comparison.ts";
 import { dmErrors } from "../errors.ts";
+import { packetBytesSpare } from "../sync/rows/core/statement-groups.ts";
 import { lenientMode, strictMode } from "../target/core/strictness.ts";
 import { presentWarnings } from "../target/row-warning-store.ts";
 import { codedTargetError } from "../target/target-errors.ts";
@@ -103,8 +104,13 @@ async function write({ world }: RunningTask, servers: Servers, live: LiveCompari
   await checkUnchanged(); // tables without transactions cannot take the writes back
   const session = { time_zone: "+00:00", foreign_key_checks: "0" };
   await using target = await openConnection(world, servers.target.endpoint, { mode: "bytes", session, signal });
+  const statements = repairStatements(planned);
+  // A server answers a larger one only by closing the connection.
+  const bytesMax = Number((await target.query("SELECT @@max_allowed_packet", signal)).rows[0]?.[0]);
+  const tooLarge = statements.find(({ sql }) => sql.length > bytesMax - packetBytesSpare);
+  if (tooLarge !== undefined) throw dmErrors.repairTooLarge([tooLarge.sql.length, bytesMax]);
   await target.executeAll(["SET SESSION TRANSACTION ISOLATION LEVEL READ COMMITTED", "BEGIN"], signal);
-  for (const { sql, rows, isStrict } of repairStatements(planned)) {
+  for (const { sql, rows, isStrict } of statements) {
     const mode = `SET SESSION sql_mode = '${isStrict ? strictMode : lenientMode}'`;
     const [, result] = await target.executeAll([mode, sql], signal).catch((error: unknown) => {
       throw codedTargetError(error, sql);
