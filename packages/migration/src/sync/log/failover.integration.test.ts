@@ -498,3 +498,24 @@ test("a source that was seen without its binlog leaves a warning", async () => {
   await source.restart();
   expect(await doubtsOf(config)).toMatchObject([{ code: 36199 }]);
 });
+
+test("a start position from a MariaDB's former primary gives a warning if the source has received more without logging it", async () => {
+  const pair = await startPair(startMariadb, { settings: { "log-slave-updates": "0", "gtid-domain-id": "2" } });
+  await using first = pair.first;
+  await using second = pair.second;
+  await using target = await startMariadb(world);
+  const positionAfter = async (sql: string) => {
+    await first.sql(sql);
+    return String((await positionOf(first)).gtidSet);
+  };
+  const dumped = await positionAfter("CREATE TABLE mysql.earlier (a INT)");
+  const promoted = await positionAfter("INSERT mysql.earlier VALUES (1)");
+  await promote(pair);
+  await second.sql("CREATE TABLE mysql.later (a INT)");
+  const startingAt = async (name: string, gtids: string) => {
+    const binlogGtid = `${gtids},${String((await positionOf(second)).gtidSet)}`;
+    return await doubtsOf(testSubtask(second, target, { name, enableGtid: true, meta: { binlogName: "", binlogPos: 0, binlogGtid } }));
+  };
+  expect(await startingAt("whole", promoted)).toEqual([]);
+  expect(await startingAt("gap", dumped)).toMatchObject([{ code: 36184 }]);
+});

@@ -99,6 +99,7 @@ export class LogWatch {
       const crashed = hasItsFiles ? await fileOfLossyCrash(world, log, known, this.#options.isMigrated, signal) : null;
       if (crashed !== null) this.#options.warnings.raise("crashed", () => dmErrors.sourceCrashed([crashed]));
     } else if (known !== null) await this.#warnOfFailover(known, log, watermarks, signal);
+    if (known === null) await this.#warnOfUnloggedDomain(log, signal);
     if (known === null || known.owner === log.owner) this.#warnOfGap(log);
     this.#note(now);
   }
@@ -187,6 +188,19 @@ export class LogWatch {
     await using source = await openConnection(world, endpoint, { mode: "text", signal });
     // Otherwise they were filtered out, or their files were purged.
     if (!(await logsReceived(source, signal))) warnings.raise("unlogged", () => dmErrors.receivedUnlogged([]));
+  }
+
+  /** A start position may come from the source's former primary. MariaDB ignores a domain in it that its own binlog has never had. */
+  async #warnOfUnloggedDomain({ unlogged, flavor }: SourceLog, signal: AbortSignal): Promise<void> {
+    const { world, endpoint, warnings, order, applied } = this.#options;
+    const start = applied().gtidSet;
+    if (order.by !== "gtid" || flavor !== "mariadb" || start?.flavor !== "mariadb" || unlogged === "") return;
+    await using source = await openConnection(world, endpoint, { mode: "text", signal });
+    const logged = (await source.query("SELECT @@GLOBAL.gtid_binlog_pos", signal)).rows[0]?.[0] ?? "";
+    const has = (set: GtidSet, wanted: number) => set.flavor === "mariadb" && set.gtids.some(({ domain }) => domain === wanted);
+    const [missed, own] = [gtidSetSubtract(parseGtidSet(unlogged, flavor), start), parseGtidSet(logged, flavor)];
+    if (start.gtids.some(({ domain }) => has(missed, domain) && !has(own, domain)))
+      warnings.raise("unlogged", () => dmErrors.receivedUnlogged([]));
   }
 
   /** GTIDs do not show a replica's filters, skipped transactions or writes of its own, nor what was applied ahead of the checkpoint. */
