@@ -329,6 +329,37 @@ describe.each(pairs)("partial row images of %s", (_name, startSource, startTarge
     });
   });
 
+  test("a trigger's update of a table with the same name is not taken for the statement's REPLACE", async () => {
+    const config = taskFor("twin");
+    await replicating(config, async (running) => {
+      await source.sql(`CREATE DATABASE twin; CREATE DATABASE twin_shop; CREATE TABLE twin_shop.stock (id INT PRIMARY KEY, n INT);
+        CREATE TABLE twin.stock (id INT PRIMARY KEY, n INT, note TEXT); INSERT twin.stock VALUES (7, 0, 'keep');
+        CREATE TRIGGER twin_shop.mirror AFTER INSERT ON twin_shop.stock FOR EACH ROW UPDATE twin.stock SET n = NEW.n WHERE id = NEW.id`);
+      await minimal("twin_shop", "REPLACE twin_shop.stock VALUES (7, 5)");
+      await synced(running, config);
+      await minimal("twin_shop", "REPLACE stock VALUES (7, 6)");
+      expect((await running.ended).error).toMatchObject({ code: 36107 });
+      expect(await target.sql("SELECT * FROM twin.stock")).toEqual([{ id: "7", n: "5", note: "keep" }]);
+    });
+  });
+
+  test("a function's update after its REPLACE does not reset the row", async () => {
+    const config = taskFor("mixed");
+    await replicating(config, async (running) => {
+      await source.sql(`CREATE DATABASE mixed; USE mixed; CREATE TABLE t (id INT PRIMARY KEY DEFAULT 1, n INT, note TEXT);
+        INSERT t VALUES (1, 0, 'old'), (7, 0, 'keep'); SET GLOBAL log_bin_trust_function_creators = 1;
+        CREATE FUNCTION f() RETURNS INT BEGIN REPLACE t VALUES (8, 0, NULL); UPDATE t SET n = 1 WHERE id = 7; RETURN 1; END`);
+      await minimal("mixed", "REPLACE t (n) VALUES (2)");
+      await synced(running, config);
+      await minimal("mixed", "SELECT f()");
+      expect((await running.ended).error).toMatchObject({ code: 36107 });
+      expect(await target.sql("SELECT * FROM mixed.t WHERE id < 8 ORDER BY id")).toEqual([
+        { id: "1", n: "2", note: null },
+        { id: "7", n: "0", note: "keep" },
+      ]);
+    });
+  });
+
   test("an update that may be a REPLACE stops the task if no statement annotates it", async () => {
     const config = taskFor("bare");
     await replicating(config, async (running) => {

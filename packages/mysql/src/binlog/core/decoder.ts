@@ -64,6 +64,8 @@ export class BinlogDecoder {
   #insertId: bigint | null = null;
   /** The statement behind the rows events that follow. */
   #annotation: string | null = null;
+  /** The tables that were mapped since the annotation, as long as that applies. */
+  readonly #annotated = new Set<TableMap>();
   readonly #tables = new Map<number, { readonly body: Buffer; readonly map: TableMap }>();
   readonly #rowsTools: RowsTools = { tableOf: (id) => this.#tables.get(id)?.map, expand: (bytes) => this.#expand(bytes) };
 
@@ -262,6 +264,7 @@ export class BinlogDecoder {
         return { kind: "rowsQuery", sql: body.toString("utf8", 1), ...this.#facts(context, false) };
       case eventType.annotateRows:
         this.#annotation = body.toString("utf8");
+        this.#annotated.clear();
         return { kind: "rowsQuery", sql: this.#annotation, ...this.#facts(context, false) };
       case eventType.heartbeat:
       case eventType.heartbeatV2:
@@ -314,8 +317,9 @@ export class BinlogDecoder {
   #tableMap(body: Buffer): TableMap {
     const tableId = this.#format.tableIdBytes === 6 ? body.readUIntLE(0, 6) : body.readUInt32LE(0);
     const known = this.#tables.get(tableId);
-    if (known !== undefined && known.body.equals(body)) return known.map;
-    const map = parseTableMap(body, this.#format.tableIdBytes, this.#format.flavor);
+    const map = known?.body.equals(body) === true ? known.map : parseTableMap(body, this.#format.tableIdBytes, this.#format.flavor);
+    if (this.#annotation !== null) this.#annotated.add(map);
+    if (map === known?.map) return map;
     if (this.#tables.size >= tablesMax) this.#tables.clear();
     this.#tables.set(tableId, { body: Buffer.from(body), map });
     return map;
@@ -326,7 +330,13 @@ export class BinlogDecoder {
     if (endsStatement(body, this.#format)) this.#annotation = null;
     const { type } = context;
     const facts = this.#facts(context, false);
-    return parseRows(body, { type, action, annotation, facts }, this.#format, this.#rowsTools) ?? { kind: "other", type, ...facts };
+    return (
+      parseRows(body, { type, action, annotation, written: this.#annotated, facts }, this.#format, this.#rowsTools) ?? {
+        kind: "other",
+        type,
+        ...facts,
+      }
+    );
   }
 
   /** MariaDB's compressed parts: 0x80 | method << 4 | bytes of the length · length big endian · zlib data. */

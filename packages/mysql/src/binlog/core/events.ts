@@ -134,6 +134,8 @@ export interface RowsEvent extends EventFacts {
   readonly omittedColumns: OmittedColumns;
   /** The start of the statement, for an update of MariaDB whose images both lack a column. */
   readonly statement?: string | null;
+  /** That statement also writes another table of this name, so its text may mean either. */
+  readonly hasNamesake?: boolean;
   /** The images; `createRowDecoder` reads them. */
   readonly rowBytes: Buffer;
 }

@@ -19,12 +19,25 @@ const updateHead = new RegExp(
 );
 const skipped = new RegExp(`(${name})|${quotedText}|${comments}`, "g");
 
-export function omittedBy(statement: string | null, table: { readonly schema: string; readonly table: string }): OmittedColumns {
+interface Table {
+  readonly schema: string;
+  readonly table: string;
+}
+
+/** `namesakes`: the statement's other tables with that name. The log does not tell the session's database, nor whether case counts. */
+export function omittedBy(statement: string | null, table: Table, namesakes: readonly Table[] = []): OmittedColumns {
   if (statement === null) return "unknown";
   const [, schema, replaced] = replaceHead.exec(bare(statement)) ?? [];
+  const mayBeReplaced = (each: Table) =>
+    replaced !== undefined && isSame(replaced, each.table) && (schema === undefined || isSame(schema, each.schema));
   // Rows of other tables come from its triggers.
-  const isReplaced = replaced !== undefined && isSame(replaced, table.table) && (schema === undefined || isSame(schema, table.schema));
-  return isReplaced ? "defaults" : "unchanged";
+  if (!mayBeReplaced(table)) return "unchanged";
+  return namesakes.some(mayBeReplaced) ? "unknown" : "defaults";
+}
+
+export function namesakesOf(table: Table, written: Iterable<Table>): Table[] {
+  const isOther = (each: Table) => each.schema !== table.schema || each.table !== table.table;
+  return [...written].filter((each) => isOther(each) && each.table.toLowerCase() === table.table.toLowerCase());
 }
 
 /** Whether it is an UPDATE or INSERT of this table. Otherwise the rows come from a trigger, a function or a view, and maybe a REPLACE. */

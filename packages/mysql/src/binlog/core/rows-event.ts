@@ -9,7 +9,7 @@ import { eventType } from "./event-types.ts";
 import type { EventFacts, RowsEvent } from "./events.ts";
 import type { LogFormat } from "./format-event.ts";
 import { MalformedBinlogError } from "./malformed.ts";
-import { lacksColumns, omittedBy } from "./omitted-columns.ts";
+import { lacksColumns, namesakesOf, omittedBy } from "./omitted-columns.ts";
 import type { TableMap } from "./table-map.ts";
 
 export interface RowsHead {
@@ -17,6 +17,8 @@ export interface RowsHead {
   readonly action: RowsEvent["action"];
   /** The statement behind the event. */
   readonly annotation: string | null;
+  /** All tables that the statement may write. */
+  readonly written: Iterable<TableMap>;
   readonly facts: EventFacts;
 }
 
@@ -58,7 +60,7 @@ function isNext({ input, offset }: ByteReader, bytes: Uint8Array): boolean {
 /** Null for an event that only ends a statement. */
 export function parseRows(
   body: Buffer,
-  { type, action, annotation, facts }: RowsHead,
+  { type, action, annotation, written, facts }: RowsHead,
   format: LogFormat,
   tools: RowsTools,
 ): RowsEvent | null {
@@ -87,6 +89,7 @@ export function parseRows(
   const rowBytes = type >= eventType.writeRowsCompressedV1 ? tools.expand(rest) : rest;
   const isAmbiguous = second !== null && format.flavor === "mariadb" && lacksColumns(first, second, count);
   const statement = isAmbiguous ? (annotation?.slice(0, annotationLengthMax) ?? null) : null;
+  const namesakes = statement === null ? undefined : namesakesOf(table, written);
   const { timestamp, serverId, sizeBytes, startOffset, end, endsTransaction } = facts;
   return {
     kind: "rows",
@@ -99,8 +102,9 @@ export function parseRows(
     beforeColumns: action === "insert" ? null : first,
     afterColumns: action === "insert" ? first : second,
     isPartial: type === eventType.partialUpdateRows,
-    omittedColumns: isAmbiguous ? omittedBy(statement, table) : "unchanged",
+    omittedColumns: isAmbiguous ? omittedBy(statement, table, namesakes) : "unchanged",
     statement,
+    hasNamesake: namesakes !== undefined && namesakes.length > 0,
     rowBytes,
     timestamp,
     serverId,

@@ -37,22 +37,37 @@ export function lacksComputedColumn({ computedColumns }: TablePlan | RowFilter, 
 const lacks = (bits: Uint8Array | null, index: number) => bits !== null && ((bits[index >> 3] ?? 0) & (1 << (index & 7))) === 0;
 
 /** An update that its statement does not explain, and that writes a whole unique key, as a REPLACE does and an UPDATE rarely. */
-export function mayHideReplace({ keys, columns }: TablePlan, { statement, omittedColumns, afterColumns, table }: RowsEvent): boolean {
+export function mayHideReplace({ keys, columns }: TablePlan, event: RowsEvent): boolean {
+  const { statement, omittedColumns, afterColumns, table, hasNamesake = false } = event;
   if (typeof statement !== "string" || omittedColumns !== "unchanged") return false;
   const isWritten = (part: number) => {
     const { sourceIndex } = columns[part] as PlanColumn;
     return sourceIndex < 0 || !lacks(afterColumns, sourceIndex);
   };
   const writesKey = keys.some((parts) => parts?.every(isWritten) === true);
-  return writesKey && !updatesDirectly(statement, table.table);
+  return writesKey && (hasNamesake || !updatesDirectly(statement, table.table));
 }
 
-/** `rows` are in decoder order. */
+/** `rows` are in decoder order. Throws 36107 for an update that only seems to be a REPLACE. */
 export function withDefaults(plan: TablePlan, { action, omittedColumns }: RowsEvent, rows: readonly Row[]): readonly Row[] {
   // A sequence's row omits its settings, which stay as they are.
   if (plan.isSequence || (action !== "insert" && omittedColumns !== "defaults")) return rows;
   const filled = (row: Row) => Array.from(row, (value, index) => (value === undefined ? plan.defaults[index] : value)) as Row;
-  return rows.map((row, at) => (action === "insert" || at % 2 === 1 ? filled(row) : row));
+  return rows.map((row, at) => {
+    if (action === "insert") return filled(row);
+    if (at % 2 === 0) return row;
+    if (!mayBeReplacement(plan, rows[at - 1] as Row, row))
+      throw lacking(plan, "a function or trigger has updated it after a REPLACE, and MariaDB logs both as that REPLACE");
+    return filled(row);
+  });
+}
+
+/** A REPLACE finds its row by a unique key, which it writes or whose default the row has. */
+function mayBeReplacement({ key, keys, columns, defaults }: TablePlan, before: Row, after: Row): boolean {
+  const indexOf = (part: number) => (columns[part] as PlanColumn).sourceIndex;
+  if (key === null || keys.some((parts) => parts === null || parts.every((part) => isKnown(columns[part] as PlanColumn, after))))
+    return true;
+  return key.map(indexOf).every((index) => after[index] !== undefined || String(defaults[index]) === String(before[index]));
 }
 
 /** Throws 36107 when an expression reads a column that was not logged. */
@@ -95,7 +110,7 @@ export function partialChanges(
     else if (omittedColumns === "unknown")
       throw lacking(
         plan,
-        "its statement is not logged (binlog_annotate_row_events is off, or it also wrote MyISAM or Aria), so a REPLACE looks like an UPDATE",
+        "its statement is not logged (binlog_annotate_row_events is off, or it also wrote MyISAM or Aria) or writes two tables of this name, so a REPLACE looks like an UPDATE",
       );
     else changes.push(...patches(plan, before, after));
   }
