@@ -3,6 +3,8 @@ import { startMariadb } from "@skein/servers";
 import { expect, test } from "vitest";
 import { testSubtask } from "../testing/subtask.ts";
 import { logEnd } from "./change-log.ts";
+import { scopeOfTask } from "./core/scope.ts";
+import { openLiveComparison } from "./live-comparison.ts";
 import { openTaskComparison, serversOf, settle } from "./task-comparison.ts";
 
 const world = nodeWorld();
@@ -67,6 +69,25 @@ test("a change that the target missed is found, whatever the key and the log's f
     await live.check(signal);
     expect(live.open.map(({ pairing }) => pairing.id)).toEqual([]);
   }
+});
+
+test("another source's row is no lost delete, unless the target's key rules out that sources repeat a key", async () => {
+  await using source = await startMariadb(world);
+  await using target = await startMariadb(world);
+  const targetKeys = { same: "PRIMARY KEY (id)", wider: "PRIMARY KEY (tenant, id)", plain: "KEY (id)" };
+  for (const server of [source, target]) await server.sql("CREATE DATABASE b");
+  for (const [name, key] of Object.entries(targetKeys)) {
+    await source.sql(`CREATE TABLE b.${name} (id INT PRIMARY KEY, tenant INT NOT NULL); INSERT b.${name} VALUES (3, 1)`);
+    await target.sql(`CREATE TABLE b.${name} (id INT NOT NULL, tenant INT NOT NULL, ${key}); INSERT b.${name} VALUES (3, 2)`);
+  }
+  const config = testSubtask(source, target);
+  await using servers = serversOf({ world, subtasks: [config], status: async () => undefined });
+  const ends = async () => [await logEnd(servers.at(0), signal)];
+  const options = { world, servers, scopes: [scopeOfTask(config)], keysOnly: false, lookupKeysMax: 500, lanes: 1, scanRestFactor: 0 };
+  const live = await openLiveComparison({ ...options, starts: await ends(), sharesTarget: true }, signal);
+  for (const name of Object.keys(targetKeys)) await source.sql(`DELETE FROM b.${name}`);
+  await settle(live, ends, signal);
+  expect(live.confirmed.map(({ pairing }) => pairing.id)).toEqual(["`b`.`same`"]);
 });
 
 test("the rows of a large transaction are listed over several turns of the event loop", async () => {

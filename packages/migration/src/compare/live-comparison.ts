@@ -224,7 +224,7 @@ export class LiveComparison {
   }
 
   #counts(table: ComparedTable, ledger: Ledger, { key, source }: Difference): boolean {
-    return !(this.#options.sharesTarget || ledger.allowsExtraRows) || source.length > 0 || (table.isKeyUnique && ledger.rows.has(key));
+    return !(this.#options.sharesTarget || ledger.allowsExtraRows) || source.length > 0 || (table.isKeyExclusive && ledger.rows.has(key));
   }
 
   async #replan(signal: AbortSignal): Promise<void> {

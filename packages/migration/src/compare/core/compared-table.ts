@@ -57,6 +57,8 @@ export interface ComparedTable {
   /** The columns that rows are found by. Several rows may share their values; with no columns, all rows do. */
   readonly key: readonly number[];
   readonly isKeyUnique: boolean;
+  /** A row of the target with a source's key is that source's. False if merged tables may repeat each other's keys. */
+  readonly isKeyExclusive: boolean;
   readonly isKeyIndexed: boolean;
   /** The columns that cut the table into ranges. */
   readonly order: readonly number[];
@@ -140,13 +142,16 @@ function planColumns(sourceFacts: readonly TableFacts[], targetFacts: TableFacts
     columns[at]?.isOrdered === true && sides.every((side) => indexesOf(side).some(({ parts }) => parts[place] === at));
   const unsorted = (unique ?? []).findIndex((at, place) => !sortable(at, place));
   const hasFewValues = (at: number) => sources[0]?.columns[at]?.constant != null || sources[0]?.columns[at]?.type.name === "enum";
+  const isKeyUnique = key.length === unique?.length;
+  const isUniqueInTarget = indexesOf(target).some(({ kind, parts }) => kind !== "index" && parts.every((at) => key.includes(at)));
   return {
     sources,
     target,
     columns,
     typedJson,
     key,
-    isKeyUnique: key.length === unique?.length,
+    isKeyUnique,
+    isKeyExclusive: isKeyUnique && (isUniqueInTarget || sourceFacts.some(({ extracted }) => extracted.length > 0)),
     isKeyIndexed: unique !== null && sides.every((side) => indexesOf(side).some(({ parts }) => key.includes(parts[0] ?? -1))),
     order: (unique ?? []).slice(0, unsorted < 0 ? undefined : unsorted),
     hasShortRanges: unique !== null && (unsorted < 0 || (unsorted > 0 && unique.slice(unsorted).every(hasFewValues))),
