@@ -119,6 +119,7 @@ export {
   canonicalCollation,
   type DdlDialect,
   defaultCollation,
+  dialectOf,
   encodingOf,
   isNoPad,
   mapCharset,

@@ -1,6 +1,6 @@
 /** The defaults of schemas. No migrated table depends on them, but those that are created after the switch do. */
 import type { CodedError } from "@skein/base";
-import { type Connection, canonicalCollation, type DdlDialect, mapCollation, quoteIdentifier } from "@skein/mysql";
+import { type Connection, canonicalCollation, type DdlDialect, dialectOf, mapCollation, quoteIdentifier } from "@skein/mysql";
 import { dmErrors } from "../errors.ts";
 import type { TableSelection } from "../filter/core/table-selection.ts";
 import type { NameFolding } from "../sync/ddl/server-defaults.ts";
@@ -68,8 +68,6 @@ export async function schemaRisks(
 export async function knownCollations(target: Server, signal: AbortSignal): Promise<ReadonlySet<string>> {
   return new Set(target.isTiDB ? (await target.query("SHOW COLLATION", signal)).rows.map(([name]) => name ?? "") : []);
 }
-
-const dialectOf = ({ isTiDB, flavor }: Server): DdlDialect => (isTiDB ? "tidb" : flavor);
 
 async function readCollations(server: Server, signal: AbortSignal, decode: Decode = (text) => text) {
   const { rows } = await server.query("SELECT SCHEMA_NAME, DEFAULT_COLLATION_NAME FROM information_schema.SCHEMATA", signal);

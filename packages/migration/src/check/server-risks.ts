@@ -1,6 +1,6 @@
 /** What an application has in its source and will miss in the target, whichever table it uses. */
 import type { CodedError } from "@skein/base";
-import { type Connection, type DdlDialect, quoteIdentifier, quoteTable, type TableDefinition } from "@skein/mysql";
+import { type Connection, type DdlDialect, dialectOf, quoteIdentifier, quoteTable, type TableDefinition } from "@skein/mysql";
 import { hasRowsWithoutTransactions, takesSequences } from "../copy/core/row-rules.ts";
 import { listTables } from "../copy/source/source.ts";
 import { dmErrors } from "../errors.ts";
@@ -35,7 +35,7 @@ export async function serverRisks(
     risks.push(dmErrors.nodeLocalTables([quoteTable(local.schema, local.name)]));
   if (await logsStatements(target, sources, signal)) risks.push(dmErrors.targetLogsStatements([]));
   const collations = [...created.flatMap(collationsOf), ...schemas.map(({ collation }) => collation)];
-  const dialect = target.isTiDB ? "tidb" : target.flavor;
+  const dialect = dialectOf(target);
   for (const source of sources) risks.push(...(await omittedOptions(source, dialect, signal)), ...(await readOnlySchemas(source, signal)));
   const flavors = sources.map(({ connection }) => connection.flavor);
   risks.push(...collationRisks(collations, flavors, dialect, await knownCollations(target, signal)));

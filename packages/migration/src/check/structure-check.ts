@@ -1,6 +1,6 @@
 /** The precheck of each table: its definition on both servers, the rules that name it, and what the target already has in it. */
 
-import { type Connection, quoteIdentifier, quoteTable, type TableDefinition } from "@skein/mysql";
+import { type Connection, dialectOf, quoteIdentifier, quoteTable, type TableDefinition } from "@skein/mysql";
 import type { SubtaskConfig } from "../config/subtask-config.ts";
 import { whereOf } from "../copy/core/extra-args.ts";
 import { logsCascades } from "../copy/source/source.ts";
@@ -78,7 +78,7 @@ export async function structureProblems(
   const links: DeleteLink[] = [];
   const schemas: RoutedSchema[] = [];
   const created: TableDefinition[] = [];
-  const dialect = target.isTiDB ? "tidb" : target.flavor;
+  const dialect = dialectOf(target);
   const version = commentVersion(target.serverVersion);
   const isSkein = await isSkeinServer(target, signal);
   const charsets = new Set((await target.query("SHOW CHARACTER SET", signal)).rows.map(([name]) => name ?? ""));

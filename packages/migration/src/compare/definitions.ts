@@ -3,6 +3,7 @@
 import { type CodedError, isCodedError } from "@skein/base";
 import {
   type Connection,
+  dialectOf,
   findColumn,
   outlineStatement,
   parseCreateTable,
@@ -73,7 +74,7 @@ export async function compareDefinition(
   const formerCollations = former?.filter((collation) => other.text.includes(collation));
   const differences = definitionDifferences(withRoutedSequences(own, router), there, {
     source: own.flavor,
-    target: target.isTiDB ? "tidb" : target.flavor,
+    target: dialectOf(target),
     formerCollations,
     isWayBack,
   });

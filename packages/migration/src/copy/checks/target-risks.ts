@@ -1,7 +1,7 @@
 /** What the prechecks say of the target. It may have changed since, and they know only the source's tables, not those of a dump. */
 
 import type { CodedError } from "@skein/base";
-import { quoteTable, type ServerFlavor, type TableDefinition } from "@skein/mysql";
+import { dialectOf, quoteTable, type ServerFlavor, type TableDefinition } from "@skein/mysql";
 import { collationRisks, collationsOf } from "../../check/core/collation-risks.ts";
 import { keyOrderRisks, orderedKeysOf } from "../../check/core/key-order.ts";
 import { deleteLinks, memberCascadeRisks, missedCascadeRisks, paddedCascadeRisks } from "../../check/core/missed-cascades.ts";
@@ -17,7 +17,6 @@ import { storeWarning } from "../../target/row-warning-store.ts";
 import type { CopyRun } from "../copy-run.ts";
 import type { LoadedStructures, LoadedTable } from "../dump/loaded-tables.ts";
 import { logsCascades } from "../source/source.ts";
-import { dialectOf } from "../tables/structures.ts";
 
 type Run = Pick<CopyRun, "world" | "config" | "target">;
 

@@ -1,6 +1,7 @@
 /** Stops a copy or a load at a value that the target would change without an error. */
 import {
   type ColumnDefinition,
+  dialectOf,
   encodingOf,
   parseTextRow,
   quoteTable,
@@ -94,7 +95,7 @@ function valueCheck(trace: RegExp, isRefused: (value: string | null) => boolean,
 }
 
 function familyChecks({ flavor, target }: Servers, table: string): ChecksOf {
-  const dialect = target.isTiDB ? "tidb" : target.flavor;
+  const dialect = dialectOf(target);
   return (column, there) => {
     const values = dialect === flavor ? null : valuesNotHeld(column, there, dialect);
     if (values === null) return [];

@@ -6,6 +6,7 @@
 import type { Logger } from "@skein/base";
 import {
   type ByteString,
+  dialectOf,
   findColumn,
   isRowStart,
   mapCharset,
@@ -74,8 +75,6 @@ const tableExists = 1050;
 export const asInSource = [`sql_mode = '${lenientMode}'`];
 /** MariaDB that lets rows of versioned tables bring their own time. */
 const historySince = 101_100;
-
-export const dialectOf = (target: Target): "mysql" | "mariadb" | "tidb" => (target.isTiDB ? "tidb" : target.flavor);
 
 export function targetName(route: Pick<Route, "schema" | "table">): string {
   return `${quoteIdentifier(bytesOf(route.schema))}.${quoteIdentifier(bytesOf(route.table))}`;

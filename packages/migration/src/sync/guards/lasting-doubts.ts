@@ -3,7 +3,7 @@
 import {
   type AlterTable,
   type ColumnDefinition,
-  findColumn,
+  dialectOf,
   type QueryEvent,
   quoteIdentifier,
   quoteTable,
@@ -28,6 +28,7 @@ import { commentVersion } from "../ddl/server-defaults.ts";
 import { hasZonedBound, namedDays, type TimeZones } from "../ddl/time-zones.ts";
 import { isCascading } from "../rows/core/foreign-key-roles.ts";
 import { keyOf } from "../rows/core/table-key.ts";
+import { addedColumns, widenedAddresses } from "./core/altered-columns.ts";
 import { isConverted, unlikeColumns } from "./core/unlike-conversions.ts";
 import { warnOfLostCascades } from "./lost-cascades.ts";
 import { warnOfMovedRows } from "./moved-doubts.ts";
@@ -112,7 +113,7 @@ async function warnUntilCompared(
   const computed = addedColumns(before, after).find((added) => mayBeComputedDifferently(added, after, serversOf(options)));
   if (computed !== undefined)
     reasons.push(`the servers may compute the default of the new column ${quoteIdentifier(computed.name)} differently`);
-  const widened = after.columns.find(({ name, type }) => type.name === "inet6" && findColumn(before.columns, name)?.type.name === "inet4");
+  const widened = widenedAddresses(before, after);
   if (widened !== undefined && serversOf(options).isOtherVersion)
     reasons.push(`not all versions can convert the INET4 addresses of ${quoteIdentifier(widened.name)} to INET6`);
   const converted = await convertedFromOtherType(options, before, after, logged, signal);
@@ -133,7 +134,7 @@ async function convertedFromOtherType(
   const { tables, router, target, targetsBefore } = options;
   const was = targetsBefore.get(keyOf(before.schema, before.name));
   if (was == null) return undefined;
-  const dialect = target.isTiDB ? "tidb" : target.flavor;
+  const dialect = dialectOf(target);
   const unlike = unlikeColumns(before, was, dialect === options.flavor ? null : dialect);
   if (unlike.length === 0) return undefined;
   const to = router.route(after.schema, after.name);
@@ -229,11 +230,6 @@ function rewritesRows(before: TableDefinition, after: TableDefinition, logged: L
   const isRetyped = ({ name, type }: ColumnDefinition) => JSON.stringify(typeIn(before, name) ?? type) !== JSON.stringify(type);
   const isRefilled = ({ autoIncrement }: ColumnDefinition) => lostNames || autoIncrement === true;
   return after.columns.some(isRetyped) || addedColumns(before, after).some(isRefilled);
-}
-
-/** None for a new table, which has no rows to fill. */
-function addedColumns(before: TableDefinition | null, after: TableDefinition): ColumnDefinition[] {
-  return after.columns.filter(({ name }) => before?.columns.every((column) => column.name !== name));
 }
 
 /** What the statement may have computed for another season than its own; null if nothing. */

@@ -4,6 +4,7 @@ import {
   type Connection,
   columnType,
   createRowDecoder,
+  dialectOf,
   hasHiddenPeriod,
   isRowEnd,
   type Position,
@@ -388,7 +389,7 @@ export class Tables {
     const server = this.#options.target;
     const role = await this.#options.targets.role(route.schema, route.table, signal);
     const jsonColumns = hasJsonTable(server) ? map.columns.flatMap(({ type }, at) => (type === columnType.json ? [at] : [])) : [];
-    const plan = planTable(definition, target, route.extracted, role, server.isTiDB ? "tidb" : server.flavor, {
+    const plan = planTable(definition, target, route.extracted, role, dialectOf(server), {
       isFromMariadb: this.#options.sourceFlavor === "mariadb",
       jsonColumns,
       hasLongTimestamps: hasLongTimestamps(server),

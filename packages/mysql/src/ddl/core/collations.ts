@@ -91,6 +91,10 @@ export function binaryCollation(charset: string): string {
 
 export type DdlDialect = "mysql" | "mariadb" | "tidb";
 
+export function dialectOf({ flavor, isTiDB }: { readonly flavor: "mysql" | "mariadb"; readonly isTiDB: boolean }): DdlDialect {
+  return isTiDB ? "tidb" : flavor;
+}
+
 export interface Mapped {
   readonly name: string;
   /** Describes the difference, if there is one. */

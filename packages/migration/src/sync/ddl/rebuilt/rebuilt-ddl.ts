@@ -10,6 +10,7 @@ import {
   type AlterTable,
   type DdlDialect,
   type DdlStatement,
+  dialectOf,
   mapTables,
   type QueryEvent,
   quoteTable,
@@ -78,7 +79,7 @@ export class RebuiltDdl {
 
   constructor(options: RebuiltDdlOptions) {
     this.#options = options;
-    this.#dialect = options.target.isTiDB ? "tidb" : options.target.flavor;
+    this.#dialect = dialectOf(options.target);
   }
 
   async run(statements: readonly DdlStatement[], event: QueryEvent, signal: AbortSignal): Promise<DdlOutcome> {

@@ -2,6 +2,7 @@
  * A column may have another type in the target, as if the user made the table. An ALTER then has each server convert from its own: a
  * TIMESTAMP by the session's zone, text by its charset, a member by its place.
  */
+
 import {
   type ColumnDefinition,
   type ColumnType,
@@ -16,6 +17,7 @@ import {
 import { mentions } from "../../../check/core/dependencies.ts";
 import { hasOwnForm } from "../../../target/core/definition-differences.ts";
 import { holdsAllValues } from "../../../target/core/type-room.ts";
+import { addedColumns } from "./altered-columns.ts";
 
 /** One server's table around an ALTER. */
 interface Altered {
@@ -40,10 +42,8 @@ export function isConverted({ name }: ColumnDefinition, source: Altered, target:
     const [was, now] = [findColumn(before.columns, name), findColumn(after.columns, newName)];
     return was !== undefined && now !== undefined && !keepsValues(was.type, now.type);
   };
-  const isComputedFromIt = (column: ColumnDefinition) =>
-    findColumn(source.before.columns, column.name) === undefined &&
-    mentions(column.generated?.expression ?? column.defaultSql ?? "", newName);
-  return changesValues(source) || changesValues(target) || source.after.columns.some(isComputedFromIt);
+  const isComputedFromIt = (column: ColumnDefinition) => mentions(column.generated?.expression ?? column.defaultSql ?? "", newName);
+  return changesValues(source) || changesValues(target) || addedColumns(source.before, source.after).some(isComputedFromIt);
 }
 
 function nameAfter(name: string, { before, after }: Altered, statements: readonly DdlStatement[]): string {
