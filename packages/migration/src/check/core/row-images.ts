@@ -44,7 +44,9 @@ export function rowImageProblems(facts: RowImageFacts): CheckProblem[] {
   const warnings = affected.flatMap((pair) => tableWarnings(pair, rowImage));
   if (!showsReplaces) failures.push("binlog_annotate_row_events is OFF, so a REPLACE cannot be told from an UPDATE");
   for (const name of replacingPrograms)
-    warnings.push(`a REPLACE in ${name} is logged like an UPDATE, so the target keeps the columns that it resets to their defaults`);
+    warnings.push(
+      `a REPLACE in ${name} cannot be told from an UPDATE, so the target may keep columns that were reset to their defaults, or reset others`,
+    );
   if (subtask.mode === "incremental" && subtask.syncer.safeMode)
     warnings.push("safe mode cannot replay changes to keys or JSON documents: one from before the task's start stops it with 36108");
   return [

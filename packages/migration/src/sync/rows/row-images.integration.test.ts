@@ -343,6 +343,19 @@ describe.each(pairs)("partial row images of %s", (_name, startSource, startTarge
     });
   });
 
+  test("ANALYZE REPLACE and CREATE TABLE … REPLACE SELECT reset the columns that they omit", async () => {
+    const config = taskFor("forms");
+    await replicating(config, async (running) => {
+      await source.sql(`CREATE DATABASE forms; USE forms; CREATE TABLE t (id INT PRIMARY KEY, n INT, note TEXT);
+        INSERT t VALUES (1, 0, 'old'), (2, 5, 'old')`);
+      await minimal("forms", "ANALYZE REPLACE t (id, n) VALUES (1, 1)");
+      await minimal("forms", "CREATE TABLE u (id INT PRIMARY KEY, own INT DEFAULT 3) REPLACE SELECT 1 id, n FROM t");
+      await synced(running, config);
+      for (const sql of ["SELECT * FROM forms.t", "SELECT * FROM forms.u"]) expect(await target.sql(sql)).toEqual(await source.sql(sql));
+      expect(await comparedWarnings(running)).toEqual([]);
+    });
+  });
+
   test("a function's update after its REPLACE does not reset the row", async () => {
     const config = taskFor("mixed");
     await replicating(config, async (running) => {

@@ -9,14 +9,19 @@ export type OmittedColumns = "unchanged" | "defaults" | "unknown";
 const comments = /\/\*(?!M?!)[\s\S]*?\*\/|\/\*M?!\d*|\*\/|(?:--\s|#).*/.source;
 const quotedText = /'(?:[^'\\]|\\.)*'/.source;
 const name = /`(?:[^`]|``)+`|"(?:[^"]|"")+"|[\w$\u0080-\uffff]+/.source;
-const replaceHead = new RegExp(
-  String.raw`^\s*(?:SET\s+STATEMENT\s.*?\sFOR\s+)?(?:REPLACE(?:\s+(?:LOW_PRIORITY|DELAYED))?(?:\s+INTO)?|LOAD\s.*?\bREPLACE\s+INTO\s+TABLE)\b\s*(?:(${name})\s*\.\s*)?(${name})`,
-  "is",
-);
-const updateHead = new RegExp(
-  String.raw`^\s*(?:SET\s+STATEMENT\s.*?\sFOR\s+)?(?:UPDATE\b(.*?)\bSET\b|INSERT(?:\s+(?:LOW_PRIORITY|HIGH_PRIORITY|IGNORE|INTO)\b)*\s*((?:(?:${name})\s*\.\s*)?(?:${name})))`,
-  "is",
-);
+const prefix = /^\s*(?:SET\s+STATEMENT\s.*?\sFOR\s+)?(?:ANALYZE\s+(?:FORMAT\s*=\s*\w+\s+)?)?/.source;
+const qualified = String.raw`(?:(${name})\s*\.\s*)?(${name})`;
+/** A table that is being created has updates only from CREATE TABLE … REPLACE SELECT. */
+const replacing = [
+  /REPLACE(?:\s+(?:LOW_PRIORITY|DELAYED))?(?:\s+INTO)?/.source,
+  /LOAD\s.*?\bREPLACE\s+INTO\s+TABLE/.source,
+  /CREATE(?:\s+OR\s+REPLACE)?\s+TABLE(?:\s+IF\s+NOT\s+EXISTS)?/.source,
+].join("|");
+const replaceHead = new RegExp(String.raw`${prefix}(?:${replacing})\b\s*${qualified}`, "is");
+const modifiers = /(?:\s+(?:LOW_PRIORITY|HIGH_PRIORITY|IGNORE|INTO)\b)*/.source;
+const updateHead = new RegExp(String.raw`${prefix}(?:UPDATE\b${modifiers}(.*?)\bSET\b|INSERT${modifiers}\s*(${qualified}))`, "is");
+/** Its alias, and the columns of a join's condition, are not the table. */
+const tableReference = new RegExp(String.raw`(?:^|,|(?:\b|_)JOIN\b)[\s(]*${qualified}`, "gi");
 const skipped = new RegExp(`(${name})|${quotedText}|${comments}`, "g");
 
 interface Table {
@@ -43,7 +48,7 @@ export function namesakesOf(table: Table, written: Iterable<Table>): Table[] {
 /** Whether it is an UPDATE or INSERT of this table. Otherwise the rows come from a trigger, a function or a view, and maybe a REPLACE. */
 export function updatesDirectly(statement: string, table: string): boolean {
   const [, updated, inserted] = updateHead.exec(bare(statement)) ?? [];
-  return (updated ?? inserted)?.match(new RegExp(name, "g"))?.some((word) => isSame(word, table)) === true;
+  return (updated ?? inserted ?? "").matchAll(tableReference).some(([, , written = ""]) => isSame(written, table));
 }
 
 const bare = (statement: string) => statement.replaceAll(skipped, (_, word?: string) => word ?? " ");
