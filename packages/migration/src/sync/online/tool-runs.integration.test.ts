@@ -58,6 +58,22 @@ test("a cascading key that the tool adds is in doubt until the rows are found eq
   expect(await warningsOf(await prepare(source, target, history("DO 0")))).toEqual([]);
 });
 
+test("a cascading key that the tool drops is in doubt until the rows are found equal", async () => {
+  await using source = await startMariadb(world);
+  await using target = await startMariadb(world);
+  const child = (name: string, key: string) =>
+    `CREATE TABLE ${name} (id INT PRIMARY KEY, CONSTRAINT ${key} FOREIGN KEY (id) REFERENCES p (id) ON DELETE CASCADE)`;
+  const history = (meanwhile: string) => ({
+    copied: `CREATE TABLE p (id INT PRIMARY KEY); ${child("c", "f")}; INSERT p VALUES (1), (2); INSERT c VALUES (1), (2)`,
+    logged: `${child("_c_new", "_f")}; ALTER TABLE _c_new DROP FOREIGN KEY _f;
+      CREATE TRIGGER pt_osc_d_c_ins AFTER INSERT ON c FOR EACH ROW REPLACE _c_new VALUES (NEW.id); INSERT _c_new SELECT id FROM c;
+      ${meanwhile}; RENAME TABLE c TO _c_old, _c_new TO c; DROP TABLE _c_old`,
+  });
+  const doubts = await doubtsOf(await prepare(source, target, history("DELETE FROM p WHERE id = 1")));
+  expect(doubts.map(({ code }) => code)).toContain(36147);
+  expect(await warningsOf(await prepare(source, target, history("DO 0")))).toEqual([]);
+});
+
 test("event filters see only the ALTER of a tool, and a user's table with such a name as it is", async () => {
   await using source = await startMariadb(world);
   await using target = await startMariadb(world);

@@ -12,7 +12,8 @@ import { asAlter } from "../ddl/core/explicit-alter.ts";
 import type { PlaceName } from "../ddl/core/written-statement.ts";
 import type { DdlHandlerOptions } from "../ddl/ddl-options.ts";
 import type { DdlSteps } from "../ddl/ddl-steps.ts";
-import { addsCascade, mayLoseRows, type ToolChange, type ToolDifference, toolDifferences } from "./core/tool-difference.ts";
+import { mayLoseRows, type ToolChange, type ToolDifference, toolDifferences, unloggedDrift } from "./core/tool-difference.ts";
+import { withKnownKeyNames } from "./core/tool-key-names.ts";
 
 export type ToolValuesOptions = DdlHandlerOptions & { readonly steps: Pick<DdlSteps, "isRepeat"> };
 
@@ -67,11 +68,9 @@ export async function checkToolValues(options: ToolValuesOptions, swap: ToolSwap
     break;
   }
 
-  // The count misses what the new key has cascaded in the shadow, since that is not logged.
-  if (changes.some(addsCascade) && (await hasRows(target, there, signal))) {
-    const problem = "its new foreign key may have cascaded in the tool's table during the run";
-    definitions.warn(surplusKey(quoteTable(to.schema, to.table)), () => dmErrors.toolValues([name, problem]));
-  }
+  const [drift] = changes.flatMap((change) => unloggedDrift(change) ?? []);
+  if (drift !== undefined && (await hasRows(target, there, signal)))
+    definitions.warn(surplusKey(quoteTable(to.schema, to.table)), () => dmErrors.toolValues([name, drift]));
   const hasMoreThan = (rows: number) => hasRows(target, `(SELECT 1 FROM ${there} LIMIT 1 OFFSET ${Math.max(0, rows)}) AS more`, signal);
   if (count !== undefined && eventFilter.decide({ schema: table.schema, table: table.name, eventType: "delete" }) === "do") {
     if (!(await hasMoreThan(count))) return;
@@ -93,7 +92,10 @@ function changeOf(
   if (schema !== undefined) trial.setSchema(schema);
   trial.setTable(before);
   try {
-    for (const one of statements) trial.apply("table" in one ? { ...one, table: before } : one, sessionFacts(event, collationNames));
+    for (const written of statements) {
+      const one = written.kind === "alterTable" ? withKnownKeyNames(written, before) : written;
+      trial.apply("table" in one ? { ...one, table: before } : one, sessionFacts(event, collationNames));
+    }
   } catch (error) {
     if (isCodedError(error)) return null;
     throw error;

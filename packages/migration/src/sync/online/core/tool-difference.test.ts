@@ -1,6 +1,6 @@
 import { createSchemaTracker, parseCreateTable, parseStatement } from "@skein/mysql";
 import { expect, test } from "vitest";
-import { mayLoseRows, type ToolChange, toolDifferences } from "./tool-difference.ts";
+import { mayLoseRows, type ToolChange, toolDifferences, unloggedDrift } from "./tool-difference.ts";
 
 function change(columns: string, clauses: string, isGhost = false): ToolChange {
   const flavor = "mariadb";
@@ -27,6 +27,7 @@ test.each([
 ])("(%s) %s gives the same rows", (columns, clauses) => {
   expect(doubtedRows(change(columns, clauses))).toEqual([]);
   expect(mayLoseRows(change(columns, clauses))).toBe(false);
+  expect(unloggedDrift(change(columns, clauses))).toBeNull();
 });
 
 test.each([
@@ -67,4 +68,11 @@ test.each([
   ["a CHAR(5) COLLATE utf8mb4_bin UNIQUE", "CONVERT TO CHARSET utf8mb4 COLLATE utf8mb4_general_ci"],
 ])("(%s) %s may lose rows", (columns, clauses) => {
   expect(mayLoseRows(change(columns, clauses))).toBe(true);
+});
+
+test("a rollback during the run parts tables of which only one has transactions", () => {
+  const { before, after, ...rest } = change("a INT", "ENGINE = MyISAM");
+  expect(unloggedDrift({ ...rest, before, after })).toContain("rollback");
+  expect(unloggedDrift({ ...rest, before: after, after: before })).toContain("rollback");
+  expect(unloggedDrift({ ...rest, before: after, after: { ...after, engine: "Aria" } })).toBeNull();
 });

@@ -14,6 +14,7 @@ import {
   type TableDefinition,
   typeFacts,
 } from "@skein/mysql";
+import { lacksTransactions } from "../../../copy/core/row-rules.ts";
 import { uniqueKeys } from "../../../shard/core/structure.ts";
 import { nameLiteral } from "../../../target/core/meta-tables.ts";
 import { holdsAllValues } from "../../../target/core/type-room.ts";
@@ -63,12 +64,23 @@ export function mayLoseRows({ before, after, changes }: ToolChange): boolean {
   );
 }
 
-export function addsCascade({ before, after }: ToolChange): boolean {
+/** Why the table and its shadow may have drifted apart during the run, without a trace in the log. Null if they cannot have. */
+export function unloggedDrift(change: ToolChange): string | null {
+  if (changesCascades(change)) return "a foreign key that it adds or drops may have cascaded in only one of the two tables during the run";
+  const isRolledBackAlike = lacksTransactions(change.before) === lacksTransactions(change.after);
+  return isRolledBackAlike
+    ? null
+    : "only one of the two engines has transactions, so a rollback during the run would have reached only one table";
+}
+
+/** A cascade fires no trigger. */
+function changesCascades({ before, after }: ToolChange): boolean {
   const cascadesOf = ({ foreignKeys }: TableDefinition) =>
     foreignKeys
       .filter(({ onDelete, onUpdate }) => isCascading([onDelete, onUpdate]))
       .map(({ columns, referencedTable, onDelete, onUpdate }) => JSON.stringify([columns, referencedTable, onDelete, onUpdate]));
-  return cascadesOf(after).some((key) => !cascadesOf(before).includes(key));
+  const [old, now] = [cascadesOf(before), cascadesOf(after)];
+  return now.some((key) => !old.includes(key)) || old.some((key) => !now.includes(key));
 }
 
 /** Existing rows may break it. */
