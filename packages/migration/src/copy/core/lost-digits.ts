@@ -62,8 +62,9 @@ function conditionFor(name: ByteString, { type: from }: ColumnDefinition, { type
 function floatConditions(name: ByteString, { type: from }: ColumnDefinition, { type: to }: ColumnDefinition): ByteString[] {
   if (!isFloat(to.name)) return [];
   const conditions: ByteString[] = [];
-  if (from.name === "decimal" || isWhole(from))
-    conditions.push(`LENGTH(TRIM('0' FROM REPLACE(REPLACE(${name}, '-', ''), '.', ''))) > ${floatDigits(to)}`);
+  const number = from.name === "bit" ? `CAST(${name} AS UNSIGNED)` : name;
+  if (from.name === "decimal" || from.name === "bit" || isWhole(from))
+    conditions.push(`LENGTH(TRIM('0' FROM REPLACE(REPLACE(${number}, '-', ''), '.', ''))) > ${floatDigits(to)}`);
   if (to.decimals !== undefined && to.decimals < (from.decimals ?? Infinity)) conditions.push(`${name} <> ROUND(${name}, ${to.decimals})`);
   return conditions;
 }

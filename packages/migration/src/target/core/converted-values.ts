@@ -1,5 +1,5 @@
 /** Values that a column of another type takes without an error, even in strict mode, but stores as other values. */
-import { type ColumnDefinition, type ColumnType, decodeText, type TypeName, typeFacts, type Value } from "@skein/mysql";
+import { type ColumnDefinition, type ColumnType, decodeText, isIntegerType, type TypeName, typeFacts, type Value } from "@skein/mysql";
 import { takesText } from "./type-room.ts";
 
 const characterBytesMax = 4;
@@ -13,11 +13,16 @@ export const spaceOf = ({ charset }: ColumnType): string => wideSpaces[charset ?
  * without an error under strict rules, too. Null if it never does.
  */
 export function changesValue({ type: own }: ColumnDefinition, { type: there }: ColumnDefinition): ((value: Value) => boolean) | null {
+  const [converts, cuts] = [becomesOther(own, there), losesPart(own, there)];
+  return converts === null || cuts === null ? (converts ?? cuts) : (value) => converts(value) || cuts(value);
+}
+
+/** A copy asks the source for these values before it reads any. */
+function losesPart(own: ColumnType, there: ColumnType): ((value: Value) => boolean) | null {
   const family = typeFacts[there.name].family;
-  const converts = becomesOther(own, there);
-  if (converts !== null) return converts;
   if (family === "float") return roundsAsFloat(own, there);
-  if (typeFacts[own.name].family === "text" && family === "integer") return (value) => value !== null && !plainInteger.test(String(value));
+  if (typeFacts[own.name].family === "text" && isIntegerType(there.name))
+    return (value) => value !== null && !plainInteger.test(String(value));
   if (cutsWhiteSpace(own, there)) return (value) => endsInExcessSpace(String(value ?? ""), own, there);
   if (own.name === "decimal" && (family === "decimal" || family === "integer")) return fractionBeyond(own, there);
   if (typeFacts[own.name].family === "float" && family === "integer") return (value) => value !== null && !Number.isInteger(Number(value));
@@ -42,13 +47,70 @@ function conversionOf(own: ColumnType, there: ColumnType): ((value: string) => b
   if (there.name === "year") return (value) => !/^\d{4}$/.test(value);
   if (from.family === "temporal" && to.family === "temporal") return from.hasDate === to.hasDate ? null : () => true;
   if (to.family === "members") return becomesMember(own, there);
-  if (from.family === "text" && to.family === "decimal") return (value) => /^[-+]?0\d/.test(value) || hasDigitsBeyond(value, there);
-  if (from.family === "text" && there.name === "date") return (value) => /[ T][\d:.]*[1-9]/.test(value);
-  if (from.family === "text" && to.hasClock === true) return (value) => hasDigitsBeyond(value, there);
+  if (to.family === "temporal") return (value) => losesTimePart(textOf(value, own), there);
+  if (to.family === "bit") return becomesBits(own);
+  if (isNumber(there)) return becomesNumber(own, there);
+  return isString(own) ? becomesString(own, there) : null;
+}
+
+const isNumber = ({ name }: ColumnType): boolean => /^(?:integer|decimal|float)$/.test(typeFacts[name].family);
+
+/** Its values reach the target as quoted characters or bytes. */
+const isString = ({ name }: ColumnType): boolean =>
+  /^(?:text|bytes|fixedBytes|members|json)$/.test(typeFacts[name].family) && typeFacts[name].textForm === undefined;
+
+/** Servers read many spellings of a number, and round whatever they have read. Only a plain one that fits is known to stay. */
+function becomesNumber(own: ColumnType, there: ColumnType): ((value: string) => boolean) | null {
+  const { family } = typeFacts[there.name];
+  // Text for an integer is among the values that a copy asks for.
+  if (!isString(own) || (family === "integer" && typeFacts[own.name].family === "text")) return null;
+  const isKept = (text: string) => {
+    if (family === "integer") return plainInteger.test(text);
+    const isPlain = /^-?(?:0|[1-9]\d*)(?:\.\d+)?$/.test(text);
+    if (family === "decimal" || there.decimals !== undefined) {
+      if (!isPlain || hasDigitsBeyond(text, there)) return false;
+      return family === "decimal" || !hasTooManyDigits(text, there);
+    }
+    return (isPlain && !hasTooManyDigits(text, there)) || (there.name === "double" && String(Number(text)) === text);
+  };
+  return (value) => !isKept(textOf(value, own));
+}
+
+/** A BIT rounds a number, drops its sign, and takes text as bytes: '1' becomes 49. */
+function becomesBits(own: ColumnType): ((value: string) => boolean) | null {
+  if (isNumber(own)) return (value) => !/^\d+(?:\.0*)?$/.test(value);
+  return /^(?:bytes|fixedBytes)$/.test(typeFacts[own.name].family) ? null : () => true;
+}
+
+/** For a text or a number, which may have any separators or none. */
+function losesTimePart(value: string, there: ColumnType): boolean {
+  const text = value.trim();
+  const [compact, digits = "", fraction = ""] = /^-?(\d+)(?:\.(\d*))?$/.exec(text) ?? [];
+  if (there.name === "date") {
+    const clock =
+      compact === undefined ? text.split(/\D+/).slice(3).join("") : digits.slice(digits.length > 12 ? 8 : digits.length > 8 ? 6 : 8);
+    return /[1-9]/.test(clock + fraction);
+  }
+  const hasDate = compact === undefined ? /^\d+[^\d:. ]\d+\D\d/.test(text) : digits.length > 7;
+  const hasZone = /:\d\d(?:\.\d*)?[-+]\d\d:\d\d$/.test(text);
+  return (
+    (there.name === "time" && hasDate) ||
+    (there.name === "datetime" && hasZone) ||
+    hasDigitsBeyond(text.replace(/[-+][\d:]{5}$/, ""), there)
+  );
+}
+
+function becomesString(own: ColumnType, there: ColumnType): ((value: string) => boolean) | null {
+  const [from, to] = [typeFacts[own.name], typeFacts[there.name]];
   const isVariable = (from.family === "text" || from.family === "bytes") && from.padding === undefined;
-  if (isVariable && to.padding === "spaces") return (value) => value.endsWith(spaceOf(own));
   if (isVariable && to.padding === "zeros") return (value) => value.length < (there.length ?? 1);
-  return from.family === "text" && to.family === "text" ? losesWhiteSpace(own, there) : null;
+  if (to.family !== "text") return null;
+  const dropsPadding = (value: string) => to.padding === "spaces" && from.padding !== "spaces" && value.endsWith(spaceOf(own));
+  if (from.family === "text") return to.padding === "spaces" ? dropsPadding : losesWhiteSpace(own, there);
+  // Bytes are taken for text in the target's charset.
+  const asText = { name: "longtext", charset: from.family === "json" ? "utf8mb4" : (own.charset ?? there.charset ?? null) } as const;
+  if (to.bytesMax !== undefined) return losesWhiteSpace(asText, there);
+  return (value) => dropsPadding(value) || endsInExcessSpace(value, asText, there);
 }
 
 /** A number picks a member by its place, and so does text that names none. Text may also name one in another spelling. */
@@ -61,13 +123,16 @@ function becomesMember(own: ColumnType, { name, members = [] }: ColumnType): ((v
   return (value) => !named(textOf(value, own)).every((member) => members.includes(member));
 }
 
-/** Copies and replication have members in different charsets, so only those in ASCII are told apart. */
+const looseOrder = new Intl.Collator("en", { sensitivity: "base" });
+
+/** A copy has members in the column's charset, and replication in UTF-8. */
 function namesOtherMember(own: ColumnType, { members = [] }: ColumnType): ((value: string) => boolean) | null {
-  const lacking = new Set((own.members ?? []).filter((member) => /^[ ->@-~]+$/.test(member) && !members.includes(member)));
+  const lacking = new Set((own.members ?? []).filter((member) => member !== "" && !member.includes("?") && !members.includes(member)));
   // Strict mode refuses the others by itself.
-  const isTaken = (member: string) => /^\d+$/.test(member) || members.some((each) => each.toLowerCase() === member.toLowerCase());
+  const isTaken = (member: string) => /^\d+$/.test(member) || members.some((each) => looseOrder.compare(each, member) === 0);
   const taken = new Set(lacking.values().filter(isTaken));
-  return taken.size === 0 ? null : (value) => (own.name === "set" ? value.split(",") : [value]).some((member) => taken.has(member));
+  const isNamed = (text: string) => (own.name === "set" ? text.split(",") : [text]).some((member) => taken.has(member));
+  return taken.size === 0 ? null : (value) => isNamed(textOf(value, own)) || isNamed(textOf(value, { ...own, charset: "utf8mb4" }));
 }
 
 function hasDigitsBeyond(value: string, { decimals = 0 }: ColumnType): boolean {
@@ -89,7 +154,7 @@ function losesWhiteSpace(own: ColumnType, there: ColumnType): ((value: string) =
 const textOf = (bytes: string, { charset }: ColumnType): string => decodeText(Buffer.from(bytes, "latin1"), charset ?? null);
 
 export function cutsWhiteSpace(own: ColumnType, there: ColumnType): boolean {
-  return typeFacts[own.name].family === "text" && there.name === "varchar" && !takesText(own, there);
+  return typeFacts[own.name].family === "text" && (there.name === "varchar" || there.name === "char") && !takesText(own, there);
 }
 
 function endsInExcessSpace(bytes: string, own: ColumnType, { length = 0 }: ColumnType): boolean {
@@ -111,13 +176,15 @@ export function floatDigits({ name }: ColumnType): number {
   return name === "float" ? 6 : 15;
 }
 
+const hasTooManyDigits = (number: string, float: ColumnType): boolean =>
+  number.replaceAll(/^[-0.]+|[0.]+$|\./g, "").length > floatDigits(float);
+
 function roundsAsFloat(own: ColumnType, there: ColumnType): ((value: Value) => boolean) | null {
   const { family } = typeFacts[own.name];
   const { decimals } = there;
   const checks: ((value: Value) => boolean)[] = [];
   if (own.name === "double" && there.name === "float") checks.push((value) => Math.fround(Number(value)) !== Number(value));
-  if (family === "integer" || family === "decimal")
-    checks.push((value) => String(value).replaceAll(/^[-0.]+|[0.]+$|\./g, "").length > floatDigits(there));
+  if (family === "integer" || family === "decimal" || family === "bit") checks.push((value) => hasTooManyDigits(String(value), there));
   if (decimals !== undefined && decimals < (own.decimals ?? Infinity))
     checks.push((value) => Number(Number(value).toFixed(decimals)) !== Number(value));
   if (family === "float" && decimals !== undefined) checks.push((value) => hasHiddenDigits(Number(value), own, there));
