@@ -53,6 +53,22 @@ test("a key that is one slip away from a missing one is reported once", async ()
   expect(tool.output()).toBe("warning: a.ini:2: PAGE_SZIE is ignored; did you mean PAGE_SIZE?\n");
 });
 
+test("a line that has no effect is reported: a value that is set again, a misspelt item of a list, a key in the wrong place", async () => {
+  const tool = testTool(withFile("N = 1\nN = 2\nN = 2\nLOG_PATH = /a\nLOG_PATH = /b\nLOG_PTAH = /c\n[DSC0]\nPAGE_SIZE = 16"));
+  const { top } = await readIni(tool, "a.ini");
+  expect([top.optional("N"), top.all("LOG_PATH"), top.optional("PAGE_SIZE")]).toEqual(["2", ["/a", "/b"], undefined]);
+  expect(tool.output().trimEnd().split("\n")).toEqual([
+    "warning: a.ini:1: N is ignored; line 3 sets it again",
+    "warning: a.ini:6: LOG_PTAH is ignored; did you mean LOG_PATH?",
+    "warning: a.ini:8: PAGE_SIZE is ignored; move it above the first section",
+  ]);
+});
+
+test("UTF-16 without a byte-order mark and UTF-32 are refused by name", async () => {
+  for (const bytes of ["a\0=\x001\0", "\xff\xfe\0\0a\0\0\0"])
+    await expect(readIni(testTool(withFile(bytes)), "a.ini")).rejects.toThrow("a.ini: has NUL bytes, as in UTF-32 or in UTF-16");
+});
+
 test("UTF-16 with a byte-order mark is read in both orders", async () => {
   const little = Buffer.from("\ufeffa = 中\r\n", "utf16le");
   for (const bytes of [little, Buffer.from(little).swap16()])

@@ -14,8 +14,8 @@ export interface CssmIni {
 }
 
 export function cssmIniOf({ file, top }: Ini): CssmIni {
-  top.required("CSSM_CSS_IP");
-  const addresses = top.all("CSSM_CSS_IP").map((value) => {
+  const written = top.all("CSSM_CSS_IP");
+  const addresses = (written.length === 0 ? [top.required("CSSM_CSS_IP")] : written).map((value) => {
     const address = parseAddress(value);
     if (address === null) throw top.problem("CSSM_CSS_IP", text(`"${value}" is not IP:PORT`, `"${value}" 不是 IP:PORT 格式`));
     return address;

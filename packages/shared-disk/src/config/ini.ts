@@ -30,8 +30,16 @@ export const portRange = { min: 1024, max: 65534 } as const;
 export const nodeCountMax = 8;
 
 export function parseIni(content: string, file: string, warn?: Warn): Ini {
-  const top = new IniSection(file, "", 1, warn);
   const sections: IniSection[] = [];
+  const top = new IniSection(file, "", 1, warn, sections);
+  if (content.includes("\0"))
+    throw errors.badIni(
+      file,
+      text(
+        "has NUL bytes, as in UTF-32 or in UTF-16 without a byte-order mark; save it as UTF-8",
+        "含有 NUL 字节，可能是 UTF-32 或没有字节序标记的 UTF-16；请另存为 UTF-8",
+      ),
+    );
   for (const [index, raw] of content.split(/\r\n?|\n/).entries()) {
     const line = raw.replace(/^\s*\/\/.*|(^|\s)#.*/s, "").trim();
     if (line === "") continue;
@@ -62,9 +70,12 @@ export class IniSection {
   readonly line: number;
   readonly entries: IniEntry[] = [];
   readonly #warn: Warn | undefined;
-  readonly #missed = new Set<string>();
+  readonly #below: readonly IniSection[];
+  readonly #reported = new Set<IniEntry>();
 
-  constructor(file: string, name: string, line: number, warn?: Warn) {
+  /** `below`: for the top of a file, the sections into which its keys may have slipped. */
+  constructor(file: string, name: string, line: number, warn?: Warn, below: readonly IniSection[] = []) {
+    this.#below = below;
     this.#warn = warn;
     this.file = file;
     this.name = name;
@@ -72,13 +83,17 @@ export class IniSection {
   }
 
   all(key: string): string[] {
-    const values = this.entries.filter((entry) => entry.key === key).map((entry) => entry.value);
-    if (values.length === 0) this.#warnOfMisspelling(key);
-    return values;
+    this.#warnOfStrays(key);
+    return this.entries.filter((entry) => entry.key === key).map((entry) => entry.value);
   }
 
   optional(key: string): string | undefined {
-    return this.all(key).at(-1) || undefined;
+    const last = this.entries.findLast((entry) => entry.key === key);
+    if (last === undefined) this.#warnOfStrays(key);
+    else
+      for (const entry of this.entries.filter((each) => each.key === key && each.value !== last.value))
+        this.#warnOfIgnored(entry, text(`line ${last.line} sets it again`, `第 ${last.line} 行再次设置了它`));
+    return last?.value || undefined;
   }
 
   required(key: string): string {
@@ -148,18 +163,22 @@ export class IniSection {
     return errors.badIni(this.#placeOf(key), text(`${subject} ${what.en}`, `${subject} ${what.zh}`));
   }
 
-  /** DM has hundreds of keys that mean nothing here, so only one that is a single slip away from a missing key counts. */
-  #warnOfMisspelling(missing: string): void {
-    if (this.#warn === undefined || this.#missed.has(missing)) return;
-    this.#missed.add(missing);
+  /** DM has hundreds of keys that mean nothing here, so only one that is a single slip away from the wanted key counts as misspelt. */
+  #warnOfStrays(wanted: string): void {
+    if (this.#warn === undefined) return;
     const unnumbered = (key: string) => key.replaceAll(/\d/g, "");
-    const others = this.entries.flatMap(({ key }) => (unnumbered(key) === unnumbered(missing) ? [] : key));
-    const given = nearestWord(missing, others, 1);
-    if (given === null) return;
-    const place = this.#placeOf(given);
-    this.#warn(
-      text(`warning: ${place}: ${given} is ignored; did you mean ${missing}?`, `警告：${place}：${given} 已被忽略，是否应为 ${missing}？`),
-    );
+    for (const entry of this.entries)
+      if (unnumbered(entry.key) !== unnumbered(wanted) && nearestWord(wanted, [entry.key], 1) !== null)
+        this.#warnOfIgnored(entry, text(`did you mean ${wanted}?`, `是否应为 ${wanted}？`));
+    for (const entry of this.#below.flatMap(({ entries }) => entries))
+      if (entry.key === wanted) this.#warnOfIgnored(entry, text("move it above the first section", "请将它移到第一个节之前"));
+  }
+
+  #warnOfIgnored(entry: IniEntry, why: Text): void {
+    if (this.#reported.has(entry)) return;
+    this.#reported.add(entry);
+    const place = `${this.file}:${entry.line}`;
+    this.#warn?.(text(`warning: ${place}: ${entry.key} is ignored; ${why.en}`, `警告：${place}：${entry.key} 已被忽略，${why.zh}`));
   }
 
   #placeOf(key: string): string {
