@@ -68,7 +68,7 @@ export const metastoreErrors = {
     ...metastore,
     code: 61012,
     message: (path: string) => `the metadata file ${path} cannot be read or written`,
-    workaround: "Please check the disk for space and errors, then restart this process.",
+    workaround: "Please check the file's permissions, and the disk for space and errors, then restart this process.",
   }),
   invalidRequest: define({ ...metastore, code: 61013, message: (why: string) => `the metadata request is refused: ${why}` }),
   /** Any other error from the store. */

@@ -50,6 +50,10 @@ describe("the embedded metastore", () => {
     expect(new TextDecoder().decode(await world.disk.readFile(path))).toContain("this is a text");
   });
 
+  test("a file that cannot be opened gives a coded error", async () => {
+    await expect(openEmbeddedMetastore(world, { path: folder })).rejects.toSatisfy(metastoreErrors.storageFailed.is);
+  });
+
   test("history is bounded, and what is current stays", async () => {
     await using store = await openEmbeddedMetastore(world, { path: ":memory:", historyRevisionsMax: 100 });
     const first = await store.put("/kept", "for ever");

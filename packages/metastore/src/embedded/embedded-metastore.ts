@@ -45,13 +45,13 @@ interface Job {
 }
 
 export async function openEmbeddedMetastore(world: World, options: EmbeddedOptions): Promise<Metastore> {
-  if (options.path !== ":memory:") {
-    await world.disk.makeFolder(dirname(options.path));
-    // Created here because SQLite's files may be world-readable, and this one contains passwords.
-    await (await world.disk.open(options.path, { create: true, mode: 0o600 })).close();
-  }
   let tables: Tables;
   try {
+    if (options.path !== ":memory:") {
+      await world.disk.makeFolder(dirname(options.path));
+      // Created here because SQLite's files may be world-readable, and this one contains passwords.
+      await (await world.disk.open(options.path, { create: true, mode: 0o600 })).close();
+    }
     tables = new Tables(options.path);
   } catch (error) {
     if ((error as { errcode?: number }).errcode === 5) throw metastoreErrors.inUse([options.path], error);

@@ -4,7 +4,7 @@ import { join } from "node:path";
 import { nodeWorld } from "@skein/base";
 import { afterEach, expect, test } from "vitest";
 import { storeErrors } from "../errors.ts";
-import { openDataDir } from "./data-dir.ts";
+import { explainDenied, openDataDir } from "./data-dir.ts";
 
 const world = nodeWorld();
 const made: string[] = [];
@@ -78,4 +78,10 @@ test("a path that cannot be a folder is named", async () => {
   const path = join(await folder(), "file");
   await writeFile(path, "");
   expect(await codeOf(open(join(path, "below")))).toBe(storeErrors.badDataDir.code);
+});
+
+test("a denied file in the folder gets the folder's error, and other failures keep theirs", () => {
+  const failure = (code: string) => Object.assign(new Error(`${code}: mkdir 'kv/raft/log'`), { code });
+  expect(explainDenied("kv", failure("EACCES"))).toMatchObject({ code: 72306, detail: expect.stringContaining("kv/raft/log") });
+  expect(explainDenied("kv", failure("EIO"))).toMatchObject({ code: "EIO" });
 });

@@ -8,7 +8,7 @@
  *   DAMAGED keys that were lost to damage, until the replicas that they belong to are given up: `[["<first>","<last>"]]` in hex
  *   tmp names beside STORE are its own atomic writes
  */
-import { isCodedError, type World } from "@skein/base";
+import { isCodedError, isRecord, type World } from "@skein/base";
 import { BufferedEngine, defaultLimits } from "../engine/buffered/buffered-engine.ts";
 import { CachedEngine } from "../engine/cached/cached-engine.ts";
 import { PageCache } from "../engine/cached/page-cache.ts";
@@ -131,6 +131,12 @@ async function checkMarker(world: World, path: string, enableTtl: boolean): Prom
   if (typeof parsed.format !== "number") throw storeErrors.foreignDataDir([path, `a file ${markerName} of another kind`]);
   if (parsed.format > format) throw storeErrors.newerDataDir([path, parsed.format, format]);
   if (parsed.enableTtl !== enableTtl) throw storeErrors.ttlChanged([path, String(parsed.enableTtl)]);
+}
+
+/** For parts that open their own files in the folder. Other errors stay as they are. */
+export function explainDenied(path: string, error: unknown): unknown {
+  const isDenied = isRecord(error) && ["EACCES", "EPERM", "EROFS"].includes(String(error["code"]));
+  return isDenied ? storeErrors.badDataDir([path, textOf(error)], error) : error;
 }
 
 function isLocked(error: unknown): boolean {

@@ -25,7 +25,7 @@ import { LeaderDetector } from "../txn/deadlock.ts";
 import { Transactions } from "../txn/transactions.ts";
 import { startBackgroundJobs } from "./background-jobs.ts";
 import { type ServerConfig, splitAddress } from "./config.ts";
-import { openDataDir } from "./data-dir.ts";
+import { explainDenied, openDataDir } from "./data-dir.ts";
 import { connectDetector } from "./detector-line.ts";
 import { patientLink, patiently } from "./joining.ts";
 import { handOver } from "./leaders.ts";
@@ -181,7 +181,9 @@ export async function startTikvServer(
   const clusterId = await patient(() => link.clusterId());
   await registration.claim(clusterId);
   phase = "it starts";
-  await store.open();
+  await store.open().catch((error: unknown) => {
+    throw explainDenied(config.dataDir, error);
+  });
   if (folder.damaged.length > 0) await folder.damageIsDealtWith();
   await registration.register(store.storeId);
   phase = "serving";
