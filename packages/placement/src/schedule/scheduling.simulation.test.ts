@@ -200,12 +200,19 @@ test.each(seeds({ fixed: 3, fresh: 1 }))("only small regions are merged away whi
   const big = ids.filter(() => random.chance(0.7));
   // All the small ones together stay under max-merge-region-size.
   for (const id of ids) cluster.setSize(id, big.includes(id) ? random.between(60, 120) : random.between(1, 2));
+  const passKeepingSizes = async (ms: number) => {
+    for (let left = ms; left > 0; left -= 500) {
+      await sim.pass(Math.min(left, 500));
+      const forgotten = big.filter((id) => (cluster.cluster.region(id)?.approximateSize ?? 0) < 60);
+      expect(forgotten, "a new leader that has not measured yet leaves the known size").toEqual([]);
+    }
+  };
   // Leaders change by election when a store dies, and by transfer when it is back.
   for (let restart = 0; restart < 4; restart++) {
-    await sim.pass(random.between(10_000, 60_000));
+    await passKeepingSizes(random.between(10_000, 60_000));
     const id = random.pick(stores);
     cluster.kill(id);
-    await sim.pass(random.between(5000, 30_000));
+    await passKeepingSizes(random.between(5000, 30_000));
     cluster.revive(id);
   }
   await rest(sim, cluster);
