@@ -1,10 +1,10 @@
 import type { World } from "@skein/base";
-import type { PdClient, RegionInfo } from "@skein/placement/client";
+import type { RegionInfo } from "@skein/placement/client";
 import { Simulation } from "@skein/sim";
 import { expect, test } from "vitest";
 import { kvErrors } from "../errors.ts";
 import { Patience } from "../patience.ts";
-import { RegionCache } from "./region-cache.ts";
+import { RegionCache, type RegionDirectory } from "./region-cache.ts";
 
 const bytes = (text: string) => new TextEncoder().encode(text);
 const signal = new AbortController().signal;
@@ -21,12 +21,13 @@ function start(regions: RegionInfo[], between: () => RegionInfo | null) {
   const world: World = simulation.world("client");
   const holds = ({ meta }: RegionInfo, key: Uint8Array) =>
     Buffer.compare(meta.startKey, key) <= 0 && (meta.endKey.length === 0 || Buffer.compare(key, meta.endKey) < 0);
-  const pd: Pick<PdClient, "scanRegions" | "getRegion" | "getPrevRegion"> = {
+  const pd: RegionDirectory = {
     scanRegions: async (from) => regions.filter(({ meta }) => meta.endKey.length === 0 || Buffer.compare(from, meta.endKey) < 0),
     getRegion: async (key) => regions.find((each) => holds(each, key)) ?? between(),
     getPrevRegion: async () => null,
+    getStore: async () => null,
   };
-  const cache = new RegionCache(world, pd as PdClient, "raw", new Map());
+  const cache = new RegionCache(world, pd, "raw", new Map());
   const patience = () => new Patience(world, "a look", 3_000, signal);
   const at = async (key: string) => {
     const found = await cache.locate(bytes(key), patience());

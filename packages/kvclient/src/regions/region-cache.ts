@@ -11,6 +11,9 @@ import { StoreConnection } from "./store-connection.ts";
 /** The format of region boundaries: transactional keys are encoded, raw keys are not. */
 export type KeyMode = "raw" | "txn";
 
+/** What a client asks a placement driver about where keys are. */
+export type RegionDirectory = Pick<PdClient, "getRegion" | "getPrevRegion" | "scanRegions" | "getStore">;
+
 const noBytes = new Uint8Array(0);
 /** The most regions that one lookup fetches. */
 const scanRegionsMax = 128;
@@ -25,7 +28,7 @@ function holds({ startKey, endKey }: RegionFacts, where: "at" | "before", key: U
 export class RegionCache {
   readonly mode: KeyMode;
   private readonly world: World;
-  private readonly pd: PdClient;
+  private readonly pd: RegionDirectory;
   private readonly tls: TlsFiles | undefined;
   private readonly index = new RegionIndex();
   private readonly connections: Map<string, StoreConnection>;
@@ -33,7 +36,7 @@ export class RegionCache {
   private readonly looks = new Map<string, Promise<RegionInfo | null>>();
 
   /** `connections` are shared by a client's caches, by address, and closed by their creator. */
-  constructor(world: World, pd: PdClient, mode: KeyMode, connections: Map<string, StoreConnection>, tls?: TlsFiles) {
+  constructor(world: World, pd: RegionDirectory, mode: KeyMode, connections: Map<string, StoreConnection>, tls?: TlsFiles) {
     this.world = world;
     this.pd = pd;
     this.mode = mode;

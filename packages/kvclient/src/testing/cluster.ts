@@ -5,6 +5,7 @@ import { type MemoryPd, startMemoryPd } from "@skein/placement/testing";
 import { createMemoryRegions, type MemoryRegions, type MemoryRegionsOptions, type MemoryTikv, startMemoryTikv } from "@skein/store/testing";
 import { encodeKey } from "@skein/store/wire";
 import { createKvClient, type KvClient } from "../kv-client.ts";
+import { regionInfoOf, servingStore } from "./descriptions.ts";
 
 export interface TestCluster extends AsyncDisposable {
   readonly pd: MemoryPd;
@@ -26,23 +27,7 @@ export interface TestClusterOptions {
 export async function startTestCluster(world: World, options: TestClusterOptions = {}): Promise<TestCluster> {
   const storeIds = Array.from({ length: options.stores ?? 3 }, (_, at) => at + 1);
   const regions = createMemoryRegions({ ...options.regions, storeIds });
-  const pd = await startMemoryPd(world, {
-    regions: () =>
-      regions.regions().map((region) => {
-        const { storeId } = regions.leaderOf(region.id);
-        const peers = region.peers.map((peer) => ({ ...peer, isWitness: false }));
-        return {
-          meta: {
-            id: region.id,
-            startKey: region.startKey,
-            endKey: region.endKey,
-            epoch: { confVer: region.confVer, version: region.version },
-            peers,
-          },
-          leader: peers.find((peer) => peer.storeId === storeId) ?? null,
-        };
-      }),
-  });
+  const pd = await startMemoryPd(world, { regions: () => regions.regions().map((region) => regionInfoOf(regions, region)) });
   const storePd = createPdClient(world, { endpoints: pd.endpoints });
   const stores: MemoryTikv[] = [];
   for (const storeId of storeIds) {
@@ -53,21 +38,7 @@ export async function startTestCluster(world: World, options: TestClusterOptions
       enableTtl: options.enableTtl ?? false,
     });
     stores.push(store);
-    pd.putStore({
-      id: storeId,
-      address: `127.0.0.1:${store.port}`,
-      peerAddress: "",
-      statusAddress: "",
-      state: "up",
-      nodeState: "serving",
-      labels: [],
-      version: "7.5.6",
-      gitHash: "",
-      deployPath: "",
-      startTimestampS: 0,
-      lastHeartbeatMs: 0,
-      isPhysicallyDestroyed: false,
-    });
+    pd.putStore(servingStore(storeId, `127.0.0.1:${store.port}`));
   }
   const clients: KvClient[] = [];
   const newClient = () => {

@@ -1,12 +1,12 @@
 /** Stores and clients in one process without sockets, under a simulated clock: thousands of short lives of transactions in seconds. */
 import type { World } from "@skein/base";
-import type { PdClient, RegionInfo } from "@skein/placement/client";
+import type { PdClient } from "@skein/placement/client";
 import { RpcError } from "@skein/rpc";
 import type { Simulation } from "@skein/sim";
 import { createLocalTikv, createMemoryRegions, LeaderDetector, type MemoryRegions, type MemoryRegionsOptions } from "@skein/store/testing";
 import type { tikvpb } from "@skein/store/wire";
 import { createRawClient, type RawClient, type RawOptions } from "../raw/raw-client.ts";
-import { type KeyMode, RegionCache } from "../regions/region-cache.ts";
+import { type KeyMode, RegionCache, type RegionDirectory } from "../regions/region-cache.ts";
 import { RegionRequests } from "../regions/region-requests.ts";
 import type { StoreConnection } from "../regions/store-connection.ts";
 import type { CommitTools } from "../txn/committer.ts";
@@ -14,6 +14,7 @@ import { LockCommits } from "../txn/lock-commits.ts";
 import { LockResolver } from "../txn/lock-resolver.ts";
 import { RegionSnapshot } from "../txn/snapshot.ts";
 import { KvTransaction, type TransactionOptions } from "../txn/transaction.ts";
+import { regionInfoOf, servingStore } from "./descriptions.ts";
 
 const stuck = <T>(): Promise<T> => new Promise(() => {});
 
@@ -29,6 +30,7 @@ export interface SimulatedClient {
   readonly death: Promise<void>;
   /** The stores that this client cannot reach, while others can. */
   readonly cutOff: Set<number>;
+  connection(storeId: number): Pick<StoreConnection, "command">;
   begin(options?: TransactionOptions): Promise<KvTransaction>;
   snapshot(): Promise<RegionSnapshot>;
   raw(options?: RawOptions): RawClient;
@@ -45,6 +47,7 @@ export interface SimulatedClusterOptions {
 
 export interface SimulatedCluster extends Disposable {
   readonly regions: MemoryRegions;
+  readonly pd: RegionDirectory & Pick<PdClient, "tso">;
   timestamp(): Promise<bigint>;
   client(death?: ClientDeath): SimulatedClient;
 }
@@ -61,26 +64,22 @@ export function createSimulatedCluster(simulation: Simulation, options: Simulate
   const detector = new LeaderDetector({ clock: world.clock });
   const storeIds = options.regions?.storeIds ?? [1];
   const stores = storeIds.map((storeId) => createLocalTikv(world, { regions, storeId, timestamp, detector, waitForLockMsMax: 50 }));
-  const infoOf = (region: ReturnType<MemoryRegions["regionOf"]> | undefined): RegionInfo | null => {
-    if (region === undefined) return null;
-    const peers = region.peers.map((peer) => ({ ...peer, isWitness: false }));
-    const { id, startKey, endKey, confVer, version } = region;
-    const { storeId } = regions.leaderOf(id);
-    const meta = { id, startKey, endKey, epoch: { confVer, version }, peers };
-    return { meta, leader: peers.find((peer) => peer.storeId === storeId) ?? null, downPeers: [], pendingPeers: [] };
-  };
+  const infoOf = (region: ReturnType<MemoryRegions["regionOf"]> | undefined) =>
+    region === undefined ? null : regionInfoOf(regions, region);
   const indexOf = (key: Uint8Array) => regions.regions().findLastIndex(({ startKey }) => Buffer.compare(startKey, key) <= 0);
-  const pd = {
+  const pd: SimulatedCluster["pd"] = {
     tso: timestamp,
-    getRegion: async (key: Uint8Array) => infoOf(regions.regionOf(key)),
-    getPrevRegion: async (key: Uint8Array) => infoOf(regions.regions()[indexOf(key) - 1]),
-    scanRegions: async (key: Uint8Array) =>
+    getRegion: async (key) => infoOf(regions.regionOf(key)),
+    getPrevRegion: async (key) => infoOf(regions.regions()[indexOf(key) - 1]),
+    scanRegions: async (from, end, limit) =>
       regions
         .regions()
-        .slice(indexOf(key))
+        .slice(indexOf(from))
+        .filter(({ startKey }) => end.length === 0 || Buffer.compare(startKey, end) < 0)
+        .slice(0, limit || undefined)
         .flatMap((region) => infoOf(region) ?? []),
-    getStore: async (id: number) => ({ id, address: `store-${id}`, state: "up" }),
-  } as unknown as PdClient;
+    getStore: async (id) => (storeIds.includes(id) ? servingStore(id, `store-${id}`) : null),
+  };
 
   const client: SimulatedCluster["client"] = (dies) => {
     const { promise: death, resolve: die } = Promise.withResolvers<void>();
@@ -130,6 +129,7 @@ export function createSimulatedCluster(simulation: Simulation, options: Simulate
     return {
       death,
       cutOff,
+      connection: (storeId) => connectionTo(stores[storeIds.indexOf(storeId)] as (typeof stores)[number], storeId),
       begin: async (transaction = {}) => new KvTransaction(tools, await timestamp(), transaction),
       snapshot: async () => new RegionSnapshot(mortal, requests, resolver, await timestamp(), { signal }),
       raw: (raw = {}) => createRawClient(mortal, requestsOf("raw"), signal, raw),
@@ -138,5 +138,5 @@ export function createSimulatedCluster(simulation: Simulation, options: Simulate
   const close = () => {
     for (const store of stores) store[Symbol.dispose]();
   };
-  return { regions, timestamp, client, [Symbol.dispose]: close };
+  return { regions, pd, timestamp, client, [Symbol.dispose]: close };
 }

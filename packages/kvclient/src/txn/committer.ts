@@ -57,7 +57,7 @@ export interface CommitOptions {
 
 export interface CommitTools {
   readonly world: World;
-  readonly pd: PdClient;
+  readonly pd: Pick<PdClient, "tso">;
   readonly requests: RegionRequests;
   readonly resolver: LockResolver;
   readonly lockCommits: LockCommits;

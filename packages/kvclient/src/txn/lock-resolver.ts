@@ -34,7 +34,7 @@ const endOfTime = 0xffff_ffff_ffff_ffffn;
 
 export class LockResolver {
   private readonly world: World;
-  private readonly pd: PdClient;
+  private readonly pd: Pick<PdClient, "tso">;
   private readonly requests: RegionRequests;
   private readonly closing: AbortSignal;
   /**
@@ -43,7 +43,7 @@ export class LockResolver {
    */
   private readonly fates = new Map<string, TxnFate>();
 
-  constructor(world: World, pd: PdClient, requests: RegionRequests, closing: AbortSignal) {
+  constructor(world: World, pd: Pick<PdClient, "tso">, requests: RegionRequests, closing: AbortSignal) {
     this.world = world;
     this.pd = pd;
     this.requests = requests;
