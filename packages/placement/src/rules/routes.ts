@@ -5,6 +5,7 @@ import { keyOfHex } from "../core/keys.ts";
 import type { RegionId, RegionView } from "../core/model.ts";
 import { pdErrors } from "../errors.ts";
 import { api, type HttpRoute, inputRefusal, json, type PdHttpAnswer, type PdHttpRequest, refusal } from "../server/http-routes.ts";
+import { objectOf } from "../server/http-values.ts";
 import { compilePattern } from "../server/pattern.ts";
 import type { PdServices } from "../server/services.ts";
 import {
@@ -363,11 +364,12 @@ function labelRoutes(
       method: "PATCH",
       path: `${api}/config/region-label/rules`,
       handle: async (request) => {
-        const body = request.json();
-        const { sets, deletes } = (typeof body === "object" && body !== null ? body : {}) as Readonly<Record<string, unknown>>;
-        const changes = new Map<string, LabelRule | null>();
-        for (const id of Array.isArray(deletes) ? deletes : []) if (typeof id === "string") changes.set(id, null);
-        for (const each of Array.isArray(sets) ? sets : []) {
+        const body = objectOf(request);
+        const [sets, deletes] = [body["sets"] ?? [], body["deletes"] ?? []];
+        if (!Array.isArray(sets) || !Array.isArray(deletes) || !deletes.every((id) => typeof id === "string"))
+          throw refusal(400, "sets must be a list of rules, and deletes a list of their ids");
+        const changes = new Map<string, LabelRule | null>(deletes.map((id) => [id, null]));
+        for (const each of sets) {
           const rule = read(each);
           changes.set(rule.id, rule);
         }

@@ -283,15 +283,28 @@ describe("the two-centre document", () => {
 describe("requests that would do something else than was asked", () => {
   const rule = { group_id: "g", id: "a", role: "voter", count: 1 };
   const misspelt = { ...rule, label_constraint: [{ key: "zone", op: "in", values: ["east"] }] };
+  const labelRule = { id: "a", rule_type: "key-range", labels: [{ key: "k", value: "v" }], data: [{ start_key: "61", end_key: "62" }] };
   test.each([
     ["/config/rule", misspelt, "do you mean label_constraints?"],
     ["/config/placement-rule", [{ group_id: "g", rules: [misspelt] }], "do you mean label_constraints?"],
     ["/config/rules/batch", [{ ...rule, action: "delete" }], "neither add nor del"],
     ["/operators", { name: "split-region", region_id: 100, policy: "usekey" }, "needs at least one key"],
     ["/stores/limit?ttlSecond=2", { rate: 9 }, "ttlSecond"],
+    ["/stores/limit", { rate: 9, labels: "zone=east" }, "labels must be an object"],
+    ["/schedulers", { name: "scatter-range", range_name: "x" }, "start_key and end_key"],
+    ["/schedulers", { name: "scatter-range", range_name: "x", start_key: 61, end_key: "" }, "start_key and end_key"],
+    ["/config/region-label/rule", { ...labelRule, data: [{ startKey: "61", endKey: "62" }] }, "start_key and end_key"],
+    ["/config/region-label/rule", { ...labelRule, data: [{ start_key: 61, end_key: 62 }] }, "start_key and end_key"],
+    ["/config/region-label/rule", { ...labelRule, labels: [{ key: "k", value: "v", ttl: 60 }] }, "invalid ttl 60"],
+    ["/config/region-label/rule", { ...labelRule, index: "first" }, "index"],
   ])("%s refuses %j", async (path, body, why) => {
     await using own = await startPd();
     expect(await own.http("POST", path, JSON.stringify(body))).toMatchObject({ status: 400, text: expect.stringContaining(why) });
+  });
+
+  test("a change of region labels that is no list is refused", async () => {
+    await using own = await startPd();
+    expect(await own.http("PATCH", "/config/region-label/rules", JSON.stringify({ deletes: "a" }))).toMatchObject({ status: 400 });
   });
 
   test("a scan of regions takes its keys in hex, and no unknown format", async () => {

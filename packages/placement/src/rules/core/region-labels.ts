@@ -2,8 +2,10 @@
  * Labels of key ranges: `schedule=deny` keeps the schedulers off, `merge_option=deny` keeps a region from being merged.
  * The borders of all label rules are region borders too.
  */
-import { compareBytes } from "@skein/base";
+
+import { compareBytes, isRecord } from "@skein/base";
 import { hexOfKey, keyOfHex } from "../../core/keys.ts";
+import { numberOf } from "../../core/value-words.ts";
 import { compareText, endsNoLater } from "./rule.ts";
 
 export interface RegionLabel {
@@ -121,7 +123,9 @@ export function readLabelRule(
 ): LabelRule | string {
   const input = typeof body === "object" && body !== null ? (body as Readonly<Record<string, unknown>>) : {};
   const { id, labels, rule_type: ruleType, data } = input;
-  const index = typeof input["index"] === "number" && Number.isSafeInteger(input["index"]) ? input["index"] : 0;
+  const index = numberOf(input["index"] ?? 0);
+  if (index === null || !Number.isSafeInteger(index))
+    return "[PD:region:ErrRegionRuleContent]invalid region rule content, the index is not a whole number";
   if (typeof id !== "string" || id === "") return "[PD:region:ErrRegionRuleContent]invalid region rule content, empty rule id";
   if (!Array.isArray(labels) || labels.length === 0) return "[PD:region:ErrRegionRuleContent]invalid region rule content, no region labels";
   const made: RegionLabel[] = [];
@@ -130,7 +134,7 @@ export function readLabelRule(
     if (typeof key !== "string" || key === "") return "[PD:region:ErrRegionRuleContent]invalid region rule content, empty region label key";
     if (typeof value !== "string" || value === "")
       return "[PD:region:ErrRegionRuleContent]invalid region rule content, empty region label value";
-    const ttlText = typeof ttl === "string" ? ttl : "";
+    const ttlText = typeof ttl === "string" ? ttl : ttl == null ? "" : JSON.stringify(ttl);
     if (ttlText === "") {
       made.push({ key, value, ttl: "", startAt: "", endsMs: null });
       continue;
@@ -147,8 +151,10 @@ export function readLabelRule(
   if (!Array.isArray(data) || data.length === 0) return "[PD:region:ErrRegionRuleContent]invalid region rule content, no key ranges";
   const ranges: LabelRange[] = [];
   for (const range of data as readonly unknown[]) {
-    const { start_key: start, end_key: end } = (range ?? {}) as Readonly<Record<string, unknown>>;
-    const [startKeyHex, endKeyHex] = [typeof start === "string" ? start : "", typeof end === "string" ? end : ""];
+    const { start_key: start, end_key: end } = isRecord(range) ? range : {};
+    const [startKeyHex, endKeyHex] = [start ?? "", end ?? ""];
+    if ((start ?? end) == null || typeof startKeyHex !== "string" || typeof endKeyHex !== "string")
+      return "[PD:region:ErrRegionRuleContent]invalid region rule content, a range needs start_key and end_key as strings";
     const [startKey, endKey] = [keyOfHex(startKeyHex), keyOfHex(endKeyHex)];
     if (startKey === null) return `[PD:hex:ErrHexDecodingString]decode string ${startKeyHex} error`;
     if (endKey === null) return `[PD:hex:ErrHexDecodingString]decode string ${endKeyHex} error`;

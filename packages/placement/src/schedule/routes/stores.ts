@@ -1,4 +1,5 @@
 /** Stores: their state, labels, weights and limits, and how they are removed. */
+import { isRecord } from "@skein/base";
 import { servingFromMib } from "../../cluster/core/store-state.ts";
 import type { StoreView } from "../../core/model.ts";
 import { numberOf } from "../../core/value-words.ts";
@@ -257,9 +258,9 @@ function limitBody(request: PdHttpRequest): {
   if (rate === null || rate <= 0) throw refusal(400, "the rate of a store limit is a number larger than 0");
   const type = body["type"];
   if (type !== undefined && !limitTypes.includes(type as LimitType)) throw refusal(400, "unknown type");
-  const labels = body["labels"];
-  const pairs =
-    labels === null || typeof labels !== "object" ? [] : Object.entries(labels).map(([key, value]) => [key, String(value)] as const);
+  const labels = body["labels"] ?? {};
+  if (!isRecord(labels)) throw refusal(400, 'labels must be an object, such as {"zone": "east"}');
+  const pairs = Object.entries(labels).map(([key, value]) => [key, String(value)] as const);
   return { rate: Math.min(rate, unlimitedRate), types: type === undefined ? limitTypes : [type as LimitType], labels: pairs };
 }
 

@@ -16,7 +16,11 @@ export const scatterRangeScheduler = defineScheduler({
       const name = textOf(body["range_name"]);
       // Keys arrive percent-encoded, as in a query.
       const key = (item: string) => percentBytes(textOf(body[item]), true);
-      return name === "" ? { refusal: "missing range name" } : { config: scatterRangeConfig(name, key("start_key"), key("end_key")) };
+      if (name === "") return { refusal: "missing range name" };
+      const given = [body["start_key"], body["end_key"]].filter((each) => each != null);
+      if (given.length === 0 || given.some((each) => typeof each !== "string"))
+        return { refusal: 'give start_key and end_key as strings; "" leaves that end open' };
+      return { config: scatterRangeConfig(name, key("start_key"), key("end_key")) };
     },
     parse: ([start, end, name]) => (name === undefined ? null : { "range-name": name, "start-key": start, "end-key": end }),
     format: (config) => ["start-key", "end-key", "range-name"].map((item) => textOf(config[item])),
