@@ -71,6 +71,22 @@ test("a change that the target missed is found, whatever the key and the log's f
   }
 });
 
+test("a function that writes while a statement-logged query fills a new table is noticed", async () => {
+  await using source = await startMariadb(world);
+  await using target = await startMariadb(world);
+  for (const server of [source, target])
+    await server.sql("CREATE DATABASE b; CREATE TABLE b.t (id INT PRIMARY KEY, v INT); INSERT b.t VALUES (1, 0)");
+  await target.sql("CREATE DATABASE o; CREATE FUNCTION o.f() RETURNS INT DETERMINISTIC BEGIN UPDATE b.t SET v = v + 1; RETURN 1; END");
+  const task = { world, subtasks: [testSubtask(source, target)], status: async () => undefined } as const;
+  await using servers = serversOf(task);
+  const ends = () => Promise.all([logEnd(servers.at(0), signal), logEnd(servers.target, signal)]);
+  for (const kind of ["TABLE", "TEMPORARY TABLE"]) {
+    const live = await openTaskComparison(task, servers, await ends(), signal);
+    await target.sql(`SET binlog_format = STATEMENT; CREATE ${kind} o.x SELECT o.f() n`);
+    expect((await live.read(await ends(), signal)).tables, kind).toEqual(["`b`.`t`"]);
+  }
+});
+
 test("another source's row is no lost delete, unless the target's key rules out that sources repeat a key", async () => {
   await using source = await startMariadb(world);
   await using target = await startMariadb(world);

@@ -95,9 +95,11 @@ export class ChangeReader {
   }
 
   addStatement(event: QueryEvent, flavor: "mysql" | "mariadb", changes: Changes): void {
-    const outline = unlessCoded(() => outlineStatement(event.sql, { flavor }) ?? { what: "set", names: [] });
+    const outline = unlessCoded(() => outlineStatement(event.sql, { flavor }) ?? { what: "set", names: [], hasQuery: false });
     if (outline !== null && (harmless.test(outline.what) || isCounterAlter(event.sql))) return;
     if (outline === null || outline.names.length === 0) return this.addEverything(changes);
+    // The query that fills a new table may call a function that writes to any other.
+    if (outline.hasQuery) this.addEverything(changes);
     for (const { schema = event.schema, name, role } of outline.names) {
       if (role === "like" || role === "referenced" || role === "qualifier") continue;
       const key = foldedKeyOf(schema, name);
