@@ -66,7 +66,7 @@ function becomesNumber(own: ColumnType, there: ColumnType): ((value: string) => 
   if (!isString(own) || (family === "integer" && typeFacts[own.name].family === "text")) return null;
   const isKept = (text: string) => {
     if (family === "integer") return plainInteger.test(text);
-    const isPlain = /^-?(?:0|[1-9]\d*)(?:\.\d+)?$/.test(text);
+    const isPlain = /^-?(?:0|[1-9]\d{0,64})(?:\.\d{1,64})?$/.test(text);
     if (family === "decimal" || there.decimals !== undefined) {
       if (!isPlain || hasDigitsBeyond(text, there)) return false;
       return family === "decimal" || !hasTooManyDigits(text, there);
@@ -123,13 +123,13 @@ function becomesMember(own: ColumnType, { name, members = [] }: ColumnType): ((v
   return (value) => !named(textOf(value, own)).every((member) => members.includes(member));
 }
 
-const looseOrder = new Intl.Collator("en", { sensitivity: "base" });
+const looksAlike = (one: string, other: string): boolean => one.localeCompare(other, "en", { sensitivity: "base" }) === 0;
 
 /** A copy has members in the column's charset, and replication in UTF-8. */
 function namesOtherMember(own: ColumnType, { members = [] }: ColumnType): ((value: string) => boolean) | null {
   const lacking = new Set((own.members ?? []).filter((member) => member !== "" && !member.includes("?") && !members.includes(member)));
   // Strict mode refuses the others by itself.
-  const isTaken = (member: string) => /^\d+$/.test(member) || members.some((each) => looseOrder.compare(each, member) === 0);
+  const isTaken = (member: string) => /^\d+$/.test(member) || members.some((each) => looksAlike(each, member));
   const taken = new Set(lacking.values().filter(isTaken));
   const isNamed = (text: string) => (own.name === "set" ? text.split(",") : [text]).some((member) => taken.has(member));
   return taken.size === 0 ? null : (value) => isNamed(textOf(value, own)) || isNamed(textOf(value, { ...own, charset: "utf8mb4" }));
