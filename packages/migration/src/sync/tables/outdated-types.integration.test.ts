@@ -4,6 +4,19 @@ import { afterAll, beforeAll, describe, expect, test } from "vitest";
 import { catchUp, prepare } from "../testing/history.ts";
 import { expectEqual, start, synced, world } from "../testing/running-unit.ts";
 
+test("text from before a column was widened is not read as the UUID or address that the target has", async () => {
+  await using source = await startMysql(world);
+  await using target = await startMariadb(world);
+  const row = { u: "123e4567-e89b-12d3-a456-426655440000", ip: "2001:db8::1:2:34" };
+  const config = await prepare(source, target, {
+    prepared: "CREATE TABLE t (u UUID, ip INET6)",
+    copied: "CREATE TABLE t (u CHAR(36), ip VARCHAR(39))",
+    logged: `INSERT t VALUES ('${row.u}', '${row.ip}'); ALTER TABLE t MODIFY u VARCHAR(40), MODIFY ip VARCHAR(60)`,
+  });
+  await catchUp(config);
+  expect(await target.sql("SELECT * FROM d.t")).toEqual([row]);
+});
+
 describe.each([
   ["MariaDB", startMariadb],
   ["MySQL", startMysql],

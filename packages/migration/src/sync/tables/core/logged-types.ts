@@ -27,12 +27,16 @@ export function mayBeLoggedAs({ name, length, decimals = 0 }: ColumnType, logged
   return family !== "bit" || logged.type === columnType.bit;
 }
 
-/** Corrects the types under which logged values would change: text that is taken for a number, and a DOUBLE for a FLOAT. */
+/** Corrects the types under which logged values would change: text that is taken for a number, a UUID or an address, and a DOUBLE for a FLOAT. */
 export function withLoggedKinds(definition: TableDefinition, map: TableMap): TableDefinition {
   const columns = definition.columns.map((column, at): ColumnDefinition => {
-    const logged = map.columns[at]?.type ?? -1;
-    const isNumber = /^(?:integer|decimal|float|bit)$/.test(typeFacts[column.type.name].family);
-    if (isNumber && (strings.includes(logged) || logged === columnType.string)) return { ...column, type: { name: "longtext" } };
+    const mapped = map.columns[at];
+    const logged = mapped?.type ?? -1;
+    const { family, packed } = typeFacts[column.type.name];
+    const isOtherKind =
+      /^(?:integer|decimal|float|bit)$/.test(family) ||
+      (packed !== undefined && mapped !== undefined && !mayBeLoggedAs(column.type, mapped));
+    if (isOtherKind && (strings.includes(logged) || logged === columnType.string)) return { ...column, type: { name: "longtext" } };
     return column.type.name === "float" && logged === columnType.double ? { ...column, type: { name: "double" } } : column;
   });
   return withColumns(definition, columns);
