@@ -158,7 +158,7 @@ test("over and back, neither direction repeats the other's changes", async () =>
   await source.sql("CREATE EVENT shop.daily ON SCHEDULE EVERY 1 DAY DO DO 0; CREATE VIEW shop.stocks AS SELECT id FROM shop.item");
   await source.sql("CREATE DATABASE kept; CREATE TABLE kept.audit (item INT, FOREIGN KEY (item) REFERENCES shop.item (id))");
   expect(await dmctl("cutover t --dry-run")).toMatch(/disable these events on the old side.*: daily.*\n.*foreign keys: `kept`.`audit`/);
-  await source.sql("DROP DATABASE kept");
+  await source.sql("DROP TABLE kept.audit; CREATE TABLE kept.spare (id INT PRIMARY KEY)");
   await source.sql("ALTER TABLE shop.item ALTER weight SET DEFAULT 16777215; BEGIN; INSERT INTO shop.item (id) VALUES (70); ROLLBACK");
   expect(await dmctl("cutover t", `test "$PPID $CUTOVER_PORT" = "${process.pid} ${target.port}"`)).toContain("Verdict: equal");
   await target.sql("CREATE TABLE store.stocks (id INT); DROP TABLE store.stocks"); // as a dump restores a view
@@ -166,6 +166,7 @@ test("over and back, neither direction repeats the other's changes", async () =>
   expect(await target.sql("SELECT id, weight + 0e0 weight FROM store.item WHERE id > 69")).toEqual([{ id: "71", weight: "16777215" }]);
   await target.sql("INSERT INTO store.log VALUES (2, 'new'); ALTER TABLE store.item ADD size INT; UPDATE store.item SET size = id");
   expect(await dmctl("resume-task t")).toContain("would overwrite the side in use");
+  expect((await migration.updateTask((text) => text.replace("[shop]", "[shop, kept]")))["msg"]).toMatch(/code=43113.*`kept`.`spare`/);
   expect(await dmctl("query-status t --why")).toMatch(/this direction rests\n.*`dmctl cutover t --back`/);
   expect(await dmctl("cutover t-back", "true")).toContain("is the way back of task t: use `cutover t --back`");
   await target.sql("CREATE DATABASE shop; CREATE TABLE shop.late (id INT PRIMARY KEY); CREATE TABLE store.stocks (id INT)");

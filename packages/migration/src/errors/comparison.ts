@@ -60,7 +60,7 @@ export const comparisonErrors = {
   ),
   noHistoryAfterCutover: validator(
     43113,
-    (tables: string) => `a task that was cut back cannot copy the rows of added tables: ${tables}`,
+    (tables: string) => `a task that was cut over or back cannot copy the rows of added tables: ${tables}`,
     "Please migrate them with another task, or load them yourself and add `--no-history`.",
   ),
   comparedServer: validator(

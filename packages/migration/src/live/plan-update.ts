@@ -16,8 +16,8 @@ export interface Update {
   readonly after: SubtaskConfig;
   readonly wantsHistory: boolean;
   readonly isStopped: boolean;
-  /** The task file asks for a copy, but a cutover back has left the task without one. */
-  readonly wasRestarted?: boolean;
+  /** The task file asks for a copy, but a cutover back leaves the task without one, or will. */
+  readonly losesCopy?: boolean;
 }
 
 export interface UpdatePlan {
@@ -67,7 +67,7 @@ export async function planUpdate(world: World, update: Update, signal: AbortSign
   return { lines: [...lines, ...tables.slice(0, tableLinesMax), ...more], copiesHistory };
 }
 
-async function planTables(servers: Servers, { before, after, wantsHistory, isStopped, wasRestarted }: Update): Promise<UpdatePlan> {
+async function planTables(servers: Servers, { before, after, wantsHistory, isStopped, losesCopy }: Update): Promise<UpdatePlan> {
   const saved = await loadScopes(servers.target, before, "former_scope", servers.signal);
   if (after.until !== undefined && superseded(saved, before).length > 0) throw dmErrors.tablesBeingAdded(["--until"]);
   if (isSameScope(before, after)) return { lines: [], copiesHistory: false };
@@ -81,7 +81,7 @@ async function planTables(servers: Servers, { before, after, wantsHistory, isSto
 
   const split = splitTables([...saved, before], after);
   const added = copiesHistory ? await surveyAdded(servers, split) : await tablesOf(servers, split.added);
-  if (wasRestarted === true && wantsHistory && added.length > 0)
+  if (losesCopy === true && wantsHistory && added.length > 0)
     throw dmErrors.noHistoryAfterCutover([added.map(({ from }) => from).join(", ")]);
   const places = new Map((await tablesOf(servers, selectionOf(after))).map(({ from, to }) => [from, to]));
   const removed = (await tablesOf(servers, selectionOf(before))).filter(({ from, to }) => places.get(from) !== to);

@@ -32,17 +32,18 @@ export async function updateInPlace(leading: Leading, admitted: AdmittedTask, re
   const task = admitted.task.name;
   const present = (source: string) => subtasksOf(leader.state, task, [source], (each) => context.cipher.decrypt(each))[0] as SubtaskConfig;
   // A cutover back restarts the task in incremental mode, whatever its file says.
-  const wasCutOver = (await openRecord(context.store, task)).value !== null;
+  const cutover = (await openRecord(context.store, task)).value;
   const wanted = chosen(admitted.ready, list(request, "sources")).subtasks;
   const plans = await Promise.all(
     withUntil(wanted, text(request, "until")).map(async (asked) => {
       const source = asked.sourceId;
       const before = present(source);
-      const wasRestarted = wasCutOver && before.mode === "incremental" && asked.mode !== "incremental";
+      const wasRestarted = cutover !== null && before.mode === "incremental" && asked.mode !== "incremental";
       const start = wasRestarted ? { mode: before.mode, meta: before.meta } : {};
       const after = { ...asked, ...start };
       const isStopped = leader.state.stages.get(source)?.get(task) === "Stopped";
-      const update = { before, after, isStopped, wasRestarted, wantsHistory: request["noHistory"] !== true };
+      const losesCopy = wasRestarted || (cutover?.back === false && asked.mode !== "incremental");
+      const update = { before, after, isStopped, losesCopy, wantsHistory: request["noHistory"] !== true };
       const stored = admitted.stored.find(({ sourceId }) => sourceId === source) as SubtaskConfig;
       return {
         source,
