@@ -143,9 +143,3 @@ test("within MariaDB, a column from an outer join or an aggregate has no default
       );
   }
 });
-
-test("between versions of MariaDB, INET4 addresses that become INET6 are reported", async () => {
-  const copied = "CREATE TABLE t (id INT PRIMARY KEY, ip INET4); INSERT t VALUES (1, '1.2.3.4')";
-  const config = await prepare(mariadb10, mariadb11, { copied, logged: "SET sql_mode = ''; ALTER TABLE t MODIFY ip INET6" });
-  expect(await doubtsOf(config)).toMatchObject([{ code: 36173, detail: expect.stringContaining("INET4 addresses of `ip`") }]);
-});

@@ -335,3 +335,9 @@ test("a cascade over a CHAR key without padding is reported where it misses a ro
   for (const target of [mariadb10, mariadb11]) expect(await seen(target)).toEqual(["Strasse", true]);
   expect(await seen(mysql9)).toEqual([null, false]);
 });
+
+test("between versions of MariaDB, INET4 addresses that become INET6 are reported", async () => {
+  const copied = "CREATE TABLE t (id INT PRIMARY KEY, ip INET4); INSERT t VALUES (1, '1.2.3.4')";
+  const config = await prepare(mariadb10, mariadb11, { copied, logged: "SET sql_mode = ''; ALTER TABLE t MODIFY ip INET6" });
+  expect(await doubtsOf(config)).toMatchObject([{ code: 36173, detail: expect.stringContaining("INET4 addresses of `ip`") }]);
+});
