@@ -451,7 +451,7 @@ export const unitErrors = {
   ),
   valueChanged: syncUnit(
     36104,
-    (column: string, value: string) => `column ${column} of the target would change the value ${value}`,
+    (column: string, value: string, table: string) => `column ${column} of the target would change the value ${value} of ${table}`,
     "Please change the target column to the source's type, then `resume-task`. If both are FLOAT(M,D) or DOUBLE(M,D), an ALTER has left the source more digits than it prints: leave out (M,D) in the target.",
     { scope: "downstream" },
   ),

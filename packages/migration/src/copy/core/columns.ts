@@ -9,7 +9,7 @@
  *   float, double    quoted: `-0` as a number literal would lose its sign
  *   json, uuid, …    refuse binary strings: an introducer says that it is text
  *   other charset    an introducer names the source column's, the target converts
- *   bit, geometry    hexadecimal; a BIT goes into a number or text as its number, as in replication
+ *   bit, geometry    hexadecimal; a BIT goes into another type as its number, as in replication
  *   empty geometry   no literal gives it; the column's own name in VALUES leaves it as a new row has it
  *   numbers          unquoted, where the target would read their digits as bits or as a name
  *   year(2)          the server prints two digits of the year that it stores
@@ -40,7 +40,7 @@ export interface CopyColumns {
   /** Column list of the INSERT, the constant ones at the end. */
   readonly insert: ByteString;
   readonly encoded: readonly EncodedColumn[];
-  /** The source's column for each field of the select list; null if a field is not the column's own text. */
+  /** The source's column for each field of the select list; null if a field is not the column's value. */
   readonly fields: readonly (ColumnDefinition | null)[];
   /** LOAD DATA keeps every value exact: no column needs an introducer or hexadecimal. */
   readonly isPlain: boolean;
@@ -96,6 +96,7 @@ export function copyColumns(
     const usual = encodedColumn(column, there, isJsonExact);
     return keepsEmptyGeometry && mayBeEmpty(source, column, there) ? { ...usual, empty: nameOf(there.name) } : usual;
   });
+  const isMemberNumber = (column: ColumnDefinition) => numbered.has(column) && column.type.name !== "bit";
   const hasLiterals =
     numbered.size > 0 ||
     encoded.some(({ empty }) => empty !== undefined) ||
@@ -111,7 +112,7 @@ export function copyColumns(
       .join(", "),
     insert: [...written.map(({ name }) => name), ...constants].map(nameOf).join(","),
     encoded,
-    fields: written.flatMap((column, at) => (encoded[at]?.kind === "json" ? [null, column] : [numbered.has(column) ? null : column])),
+    fields: written.flatMap((column, at) => (encoded[at]?.kind === "json" ? [null, column] : [isMemberNumber(column) ? null : column])),
     isPlain: !hasLiterals && encoded.every(({ kind, introducer }) => kind !== "hex" && introducer === ""),
     isBytes:
       !hasLiterals &&
@@ -158,7 +159,7 @@ const misreadsParameter = ({ type }: ColumnDefinition): boolean => type.name ===
 
 /** An ENUM or SET with the member '' prints different values alike, and one with 'a' and 'A' may read them alike. */
 function needsNumbers({ type }: ColumnDefinition, target: ColumnDefinition | undefined): boolean {
-  if (type.name === "bit") return /^(?:integer|decimal|float|text)$/.test(familyOf(target));
+  if (type.name === "bit") return target !== undefined && target.type.name !== "bit";
   return (
     type.members !== undefined &&
     hasTwins(["", ...type.members]) &&

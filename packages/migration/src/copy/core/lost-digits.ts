@@ -47,8 +47,7 @@ function conditionFor(name: ByteString, { type: from }: ColumnDefinition, { type
   if (from.name === "decimal" || isFloat(from.name)) {
     const kept = isWhole(to) ? 0 : to.name === "decimal" ? (to.decimals ?? 0) : null;
     if (kept !== null) return isFloat(from.name) || (from.decimals ?? 0) > kept ? `${name} <> ROUND(${name}, ${kept})` : null;
-    // Whole numbers up to 2^24 are the same in both.
-    return from.name === "double" && to.name === "float" ? `(${name} <> ROUND(${name}) OR ABS(${name}) > 16777216)` : null;
+    return from.name === "double" && to.name === "float" ? exceedsFloat(name) : null;
   }
   if (isTextType(from.name) && isWhole(to)) return `CONVERT(${name} USING utf8mb4) NOT REGEXP _utf8mb4'${plainInteger.source}'`;
   if (cutsWhiteSpace(from, to))
@@ -57,6 +56,12 @@ function conditionFor(name: ByteString, { type: from }: ColumnDefinition, { type
   if (to.name === "date") return from.name === "timestamp" ? `UNIX_TIMESTAMP(${name}) % 86400 <> 0` : `TIME(${name}) <> 0`;
   const [own, kept] = [from.decimals ?? 0, to.decimals ?? 0];
   return hasClock(to.name) && own > kept ? `MICROSECOND(${name}) % ${10 ** (6 - kept)} <> 0` : null;
+}
+
+/** Not every source has `CAST(… AS FLOAT)`. Multiplying by 2^29 + 1 and taking the excess away again leaves a FLOAT's 24 bits. */
+function exceedsFloat(name: ByteString): ByteString {
+  const scaled = `${name} * 536870913e0`;
+  return `IF(ABS(${name}) BETWEEN 1.2e-38 AND 3.4e38, ${scaled} - (${scaled} - ${name}) <> ${name}, ${name} <> 0)`;
 }
 
 function floatConditions(name: ByteString, { type: from }: ColumnDefinition, { type: to }: ColumnDefinition): ByteString[] {

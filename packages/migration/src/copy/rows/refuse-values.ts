@@ -6,12 +6,13 @@ import {
   parseTextRow,
   quoteTable,
   type RowPacketBatch,
+  type ServerFlavor,
   type TableDefinition,
   typeFacts,
 } from "@skein/mysql";
 import { dmErrors } from "../../errors.ts";
 import { hasLongTimestamps } from "../../sync/ddl/server-defaults.ts";
-import { becomesOther, changesValue, hasHiddenDigits, replacesNull } from "../../target/core/converted-values.ts";
+import { becomesOther, changesValue, hasHiddenDigits, replacesNull, shownValue } from "../../target/core/converted-values.ts";
 import { textOf } from "../../target/core/meta-tables.ts";
 import { shortTimestampMax, valuesNotHeld } from "../../target/core/strictness.ts";
 import type { CopyRun, CopyTable } from "../copy-run.ts";
@@ -52,13 +53,14 @@ export function refusingValues(run: CopyRun, table: CopyTable, place: TargetTabl
 
 /** Returns a check for each INSERT of a table's dump files; null if the target holds all its values. */
 export function insertRefusal(servers: Servers, source: TableDefinition, target: TableDefinition): ((statement: string) => void) | null {
-  const ofFamily = familyChecks(servers, quoteTable(source.schema, source.name));
+  const table = quoteTable(source.schema, source.name);
+  const ofFamily = familyChecks(servers, table);
   const checksOf: ChecksOf = (column, there) => [
     ...ofFamily(column, there),
-    ...typeChecks(column, there),
-    ...charsetChecks(column, there),
-    ...(hasLongTimestamps(servers.target) ? [] : timestampChecks(column, there)),
-    ...(servers.target.flavor === "mariadb" ? bitChecks(column, there) : []),
+    ...bitChecks(column, there, table, servers.target.flavor),
+    ...typeChecks(column, there, table),
+    ...charsetChecks(column, there, table),
+    ...(hasLongTimestamps(servers.target) ? [] : timestampChecks(column, there, table)),
   ];
   const whole = rowCheck(source.columns, target, checksOf);
   if (whole === null) return null;
@@ -94,6 +96,8 @@ function valueCheck(trace: RegExp, isRefused: (value: string | null) => boolean,
   };
 }
 
+const changed = (column: string, table: string) => (value: string | null) => dmErrors.valueChanged([column, shownValue(value), table]);
+
 function familyChecks({ flavor, target }: Servers, table: string): ChecksOf {
   const dialect = dialectOf(target);
   return (column, there) => {
@@ -110,9 +114,9 @@ function familyChecks({ flavor, target }: Servers, table: string): ChecksOf {
 }
 
 /** What `lostDigits` asks the source in a copy. */
-function typeChecks(column: ColumnDefinition, there: ColumnDefinition): ValueCheck[] {
+function typeChecks(column: ColumnDefinition, there: ColumnDefinition, table: string): ValueCheck[] {
   const changes = changesValue(column, there);
-  const errorOf = (value: string | null) => dmErrors.valueChanged([there.name, value ?? "NULL"]);
+  const errorOf = changed(there.name, table);
   return [
     ...(changes === null ? [] : [valueCheck(/^/, changes, errorOf)]),
     ...(column.nullable && replacesNull(column, there) ? [valueCheck(/NULL|null/, (value) => value === null, errorOf)] : []),
@@ -121,37 +125,43 @@ function typeChecks(column: ColumnDefinition, there: ColumnDefinition): ValueChe
 
 function conversionChecks(column: ColumnDefinition, there: ColumnDefinition, table: string): ValueCheck[] {
   const converts = there.generated === undefined ? becomesOther(column.type, there.type) : null;
-  return converts === null ? [] : [valueCheck(/^/, converts, (value) => dmErrors.valueChanged([there.name, `${value} of ${table}`]))];
+  return converts === null ? [] : [valueCheck(/^/, converts, changed(there.name, table))];
 }
 
 /** Even a column of the same type may not hold the values. `lostDigits` would scan the table once more for each. */
 function floatChecks({ type: own }: ColumnDefinition, { name, type: there }: ColumnDefinition, table: string): ValueCheck[] {
   if (![own, there].every((type) => typeFacts[type.name].family === "float" && type.decimals !== undefined)) return [];
-  const errorOf = (value: string | null) => dmErrors.valueChanged([name, `${value} of ${table}`]);
-  return [valueCheck(/^/, (value) => hasHiddenDigits(Number(value), own, there), errorOf)];
+  return [valueCheck(/^/, (value) => hasHiddenDigits(Number(value), own, there), changed(name, table))];
 }
 
 /** A dump does not say whether its server had times after 2038. */
-function timestampChecks({ type: own }: ColumnDefinition, { name, type: there }: ColumnDefinition): ValueCheck[] {
+function timestampChecks({ type: own }: ColumnDefinition, { name, type: there }: ColumnDefinition, table: string): ValueCheck[] {
   if (own.name !== "timestamp" || there.name !== "timestamp") return [];
   const late = /(?:203[89]|20[4-9]\d|210\d)-\d\d-\d\d /;
   const isRefused = (value: string | null) => value !== null && late.test(value) && value > shortTimestampMax;
-  return [valueCheck(late, isRefused, (value) => dmErrors.valueChanged([name, `${value}`]))];
+  return [valueCheck(late, isRefused, changed(name, table))];
 }
 
-/** A dump has a BIT as bytes, which MariaDB reads as digits. */
-function bitChecks({ type: own }: ColumnDefinition, { name, type: there }: ColumnDefinition): ValueCheck[] {
-  if (own.name !== "bit" || !/^(?:integer|decimal|float)$/.test(typeFacts[there.name].family)) return [];
-  const errorOf = () => dmErrors.valueChanged([name, "of a dump file: a load does not convert BIT to a number"]);
+/** A dump has a BIT as bytes, which only a BIT and MySQL's numeric types take for that number. */
+function bitChecks(
+  { type: own }: ColumnDefinition,
+  { name, type: there }: ColumnDefinition,
+  table: string,
+  flavor: ServerFlavor,
+): ValueCheck[] {
+  const isNumeric = /^(?:integer|decimal|float)$/.test(typeFacts[there.name].family);
+  if (own.name !== "bit" || there.name === "bit" || (isNumeric && flavor !== "mariadb")) return [];
+  const errorOf = () => dmErrors.valueChanged([name, "in a dump file", `${table}: a load does not convert BIT to ${there.name}`]);
   return [valueCheck(/^/, (value) => value !== null, errorOf)];
 }
 
 /** A dump does not say which charset its text has, so the target would take the bytes for text in its own. */
-function charsetChecks({ type: own }: ColumnDefinition, { name, type: there }: ColumnDefinition): ValueCheck[] {
+function charsetChecks({ type: own }: ColumnDefinition, { name, type: there }: ColumnDefinition, table: string): ValueCheck[] {
   const { family } = typeFacts[own.name];
   const charsets = [own.charset ?? "binary", there.charset ?? "binary"].map(encodingOf);
   if ((family !== "text" && family !== "members") || charsets[0] === charsets[1] || charsets.includes("binary")) return [];
   const differing = charsets.some((charset) => /^(?:ucs2|utf16|utf32)/.test(charset)) ? /[^]/ : /[\x80-\xff]/;
-  const errorOf = () => dmErrors.valueChanged([name, `of a dump file: a load does not convert ${own.charset} to ${there.charset}`]);
+  const errorOf = () =>
+    dmErrors.valueChanged([name, "in a dump file", `${table}: a load does not convert ${own.charset} to ${there.charset}`]);
   return [valueCheck(differing, (value) => differing.test(value ?? ""), errorOf)];
 }

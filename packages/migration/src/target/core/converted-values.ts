@@ -1,5 +1,14 @@
 /** Values that a column of another type takes without an error, even in strict mode, but stores as other values. */
-import { type ColumnDefinition, type ColumnType, decodeText, isIntegerType, type TypeName, typeFacts, type Value } from "@skein/mysql";
+import {
+  type ColumnDefinition,
+  type ColumnType,
+  decodeText,
+  isIntegerType,
+  isSizedType,
+  type TypeName,
+  typeFacts,
+  type Value,
+} from "@skein/mysql";
 import { takesText } from "./type-room.ts";
 
 const characterBytesMax = 4;
@@ -50,7 +59,11 @@ function conversionOf(own: ColumnType, there: ColumnType): ((value: string) => b
   if (to.family === "temporal") return (value) => losesTimePart(textOf(value, own), there);
   if (to.family === "bit") return becomesBits(own);
   if (isNumber(there)) return becomesNumber(own, there);
-  return isString(own) ? becomesString(own, there) : null;
+  if (isString(own)) return becomesString(own, there);
+  const { length = 1 } = there;
+  if (to.padding === "zeros" && from.family !== "fixedBytes") return (value) => value.length !== length;
+  // A server rounds a floating-point number until it fits.
+  return from.family === "float" && isSizedType(there.name) ? (value) => value.length > length : null;
 }
 
 const isNumber = ({ name }: ColumnType): boolean => /^(?:integer|decimal|float)$/.test(typeFacts[name].family);
@@ -76,25 +89,27 @@ function becomesNumber(own: ColumnType, there: ColumnType): ((value: string) => 
   return (value) => !isKept(textOf(value, own));
 }
 
-/** A BIT rounds a number, drops its sign, and takes text as bytes: '1' becomes 49. */
+/** A BIT rounds a number, drops its sign, and takes text as bytes: '1' becomes 49. A copy quotes floating-point numbers. */
 function becomesBits(own: ColumnType): ((value: string) => boolean) | null {
-  if (isNumber(own)) return (value) => !/^\d+(?:\.0*)?$/.test(value);
-  return /^(?:bytes|fixedBytes)$/.test(typeFacts[own.name].family) ? null : () => true;
+  const { family } = typeFacts[own.name];
+  if (family === "integer" || family === "decimal") return (value) => !/^\d+(?:\.0*)?$/.test(value);
+  return family === "bytes" || family === "fixedBytes" ? null : () => true;
 }
 
 /** For a text or a number, which may have any separators or none. */
 function losesTimePart(value: string, there: ColumnType): boolean {
   const text = value.trim();
   const [compact, digits = "", fraction = ""] = /^-?(\d+)(?:\.(\d*))?$/.exec(text) ?? [];
+  // A year of two digits gets a century, and a server takes 10:11:12 and 1700000000 for such dates.
+  if (there.name !== "time" && !/^(?:\d{4}\D|\d{8}(?:\d{6})?(?:$|\D))/.test(text)) return true;
   if (there.name === "date") {
-    const clock =
-      compact === undefined ? text.split(/\D+/).slice(3).join("") : digits.slice(digits.length > 12 ? 8 : digits.length > 8 ? 6 : 8);
+    const clock = compact === undefined ? text.split(/\D+/).slice(3).join("") : digits.slice(8);
     return /[1-9]/.test(clock + fraction);
   }
-  const hasDate = compact === undefined ? /^\d+[^\d:. ]\d+\D\d/.test(text) : digits.length > 7;
+  const isOnlyClock = compact === undefined ? /^-?(?:\d+ )?\d+(?::\d\d?){1,2}(?:\.\d*)?$/.test(text) : digits.length <= 7;
   const hasZone = /:\d\d(?:\.\d*)?[-+]\d\d:\d\d$/.test(text);
   return (
-    (there.name === "time" && hasDate) ||
+    (there.name === "time" && !isOnlyClock) ||
     (there.name === "datetime" && hasZone) ||
     hasDigitsBeyond(text.replace(/[-+][\d:]{5}$/, ""), there)
   );
@@ -102,8 +117,7 @@ function losesTimePart(value: string, there: ColumnType): boolean {
 
 function becomesString(own: ColumnType, there: ColumnType): ((value: string) => boolean) | null {
   const [from, to] = [typeFacts[own.name], typeFacts[there.name]];
-  const isVariable = (from.family === "text" || from.family === "bytes") && from.padding === undefined;
-  if (isVariable && to.padding === "zeros") return (value) => value.length < (there.length ?? 1);
+  if (from.padding === undefined && to.padding === "zeros") return (value) => value.length < (there.length ?? 1);
   if (to.family !== "text") return null;
   const dropsPadding = (value: string) => to.padding === "spaces" && from.padding !== "spaces" && value.endsWith(spaceOf(own));
   if (from.family === "text") return to.padding === "spaces" ? dropsPadding : losesWhiteSpace(own, there);
@@ -114,25 +128,25 @@ function becomesString(own: ColumnType, there: ColumnType): ((value: string) => 
 }
 
 /** A number picks a member by its place, and so does text that names none. Text may also name one in another spelling. */
-function becomesMember(own: ColumnType, { name, members = [] }: ColumnType): ((value: string) => boolean) | null {
-  const { family } = typeFacts[own.name];
-  if (family === "integer" || family === "decimal" || family === "float")
+function becomesMember(own: ColumnType, { name, members = [], charset }: ColumnType): (value: string) => boolean {
+  if (isNumber(own) || own.name === "bit")
     return (value) => members[name === "enum" ? Number(value) - 1 : Math.log2(Number(value))] !== value;
-  if (family !== "text") return null;
-  const named = (text: string) => (name === "enum" ? [text] : text === "" ? [] : text.split(","));
-  return (value) => !named(textOf(value, own)).every((member) => members.includes(member));
+  const asText = { ...own, charset: own.name === "json" ? "utf8mb4" : (own.charset ?? charset ?? null) };
+  return (value) => {
+    const text = textOf(value, asText);
+    const named = name === "enum" ? [text] : text === "" ? [] : text.split(",");
+    return new Set(named).size < named.length || !named.every((member) => members.includes(member));
+  };
 }
 
-const looksAlike = (one: string, other: string): boolean => one.localeCompare(other, "en", { sensitivity: "base" }) === 0;
-
-/** A copy has members in the column's charset, and replication in UTF-8. */
+/**
+ * Only the target's collation knows which of its members it takes for one that it lacks, so none may arrive. A copy has members in the
+ * column's charset, and replication in UTF-8.
+ */
 function namesOtherMember(own: ColumnType, { members = [] }: ColumnType): ((value: string) => boolean) | null {
   const lacking = new Set((own.members ?? []).filter((member) => member !== "" && !member.includes("?") && !members.includes(member)));
-  // Strict mode refuses the others by itself.
-  const isTaken = (member: string) => /^\d+$/.test(member) || members.some((each) => looksAlike(each, member));
-  const taken = new Set(lacking.values().filter(isTaken));
-  const isNamed = (text: string) => (own.name === "set" ? text.split(",") : [text]).some((member) => taken.has(member));
-  return taken.size === 0 ? null : (value) => isNamed(textOf(value, own)) || isNamed(textOf(value, { ...own, charset: "utf8mb4" }));
+  const isNamed = (text: string) => (own.name === "set" ? text.split(",") : [text]).some((member) => lacking.has(member));
+  return lacking.size === 0 ? null : (value) => isNamed(textOf(value, own)) || isNamed(textOf(value, { ...own, charset: "utf8mb4" }));
 }
 
 function hasDigitsBeyond(value: string, { decimals = 0 }: ColumnType): boolean {
@@ -161,6 +175,14 @@ function endsInExcessSpace(bytes: string, own: ColumnType, { length = 0 }: Colum
   if (bytes.length <= length) return false;
   const text = textOf(bytes, own);
   return /[\t-\r ]/.test(text.slice(-1)) && !Iterator.from(text[Symbol.iterator]()).drop(length).next().done;
+}
+
+const shownBytesMax = 100;
+
+/** For a message. The value may be a whole document. */
+export function shownValue(value: Value): string {
+  const bytes = String(value ?? "NULL");
+  return decodeText(Buffer.from(bytes.slice(0, shownBytesMax), "latin1"), "utf8mb4") + (bytes.length > shownBytesMax ? "…" : "");
 }
 
 /** Whether the target's column would replace the source's NULL with the next id or the current time, even in strict mode. */

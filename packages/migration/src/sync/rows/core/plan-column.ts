@@ -13,7 +13,7 @@ import {
   withoutJsonMarks,
 } from "@skein/mysql";
 import { dmErrors } from "../../../errors.ts";
-import { changesValue, replacesNull } from "../../../target/core/converted-values.ts";
+import { changesValue, replacesNull, shownValue } from "../../../target/core/converted-values.ts";
 import { againstDrift, mayDrift } from "../../../target/core/drifting-doubles.ts";
 import { memberText } from "../../../target/core/member-text.ts";
 import { bytesOf } from "../../../target/core/meta-tables.ts";
@@ -105,13 +105,13 @@ export function planColumn(
   const refusesNull = target !== undefined && replacesNull(source, target);
   const isShort = isShortYear(target?.type);
   const literal = (value: Value): ByteString => {
-    if (value === null && refusesNull) throw dmErrors.valueChanged([target.name, "NULL"]);
+    if (value === null && refusesNull) throw dmErrors.valueChanged([target.name, "NULL", sourceTable]);
     if (value === null) return "NULL";
     if (asText !== null) return asText(String(value));
     if (isUnknown) refuseUnknown(label, value);
     if (isUtf8) refuseMalformed(label, value);
     if (numberOf !== null) return numberOf(value);
-    if (changes?.(value) === true) throw dmErrors.valueChanged([target?.name ?? source.name, String(value)]);
+    if (changes?.(value) === true) throw dmErrors.valueChanged([target?.name ?? source.name, shownValue(value), sourceTable]);
     if (isShort && value === 0) return shortYearLiteral(value);
     if (typeof value === "string") return isNumber && digits.test(value) ? value : introducer + quoteByteString(value);
     if (isFloat && value === 0 && Object.is(value, -0)) return "-0e0";

@@ -167,6 +167,7 @@ export function planTable(
   }: ServerFacts = {},
 ): TablePlan {
   const byName = new Map(target.columns.map((column) => [column.name.toLowerCase(), column]));
+  const sourceName = quoteTable(source.schema, source.name);
   const columns: PlanColumn[] = [];
   const targetOf: (ColumnDefinition | undefined)[] = [];
   source.columns.forEach((column, index) => {
@@ -174,18 +175,16 @@ export function planTable(
     if (there?.generated !== undefined || (there !== undefined && isRowEnd(there))) return;
     // A computed column of the source that the target stores plainly is data like any other; one that is nowhere is not.
     if (there === undefined && (column.generated !== undefined || isRowStart(column) || isRowEnd(column))) return;
-    let planned = planColumn(column, there, index, quoteTable(source.schema, source.name));
+    let planned = planColumn(column, there, index, sourceName);
     const { name } = planned;
     if (!hasLongTimestamps && column.type.name === "timestamp" && there?.type.name === "timestamp")
-      planned = withRefusal(planned, (value) => (value > shortTimestampMax ? dmErrors.valueChanged([name, value]) : null));
+      planned = withRefusal(planned, (value) => (value > shortTimestampMax ? dmErrors.valueChanged([name, value, sourceName]) : null));
     if (target.partitioning !== undefined && column.type.name.startsWith("date")) planned = withEveryPartition(planned);
     // TiDB may treat VALUES() of an ENUM or SET as text, whose number is 0.
     if (dialect === "tidb") planned = { ...planned, isNumbered: false };
     const foreign = valuesNotHeld(column, there, dialect);
     if (foreign !== null)
-      planned = withRefusal(planned, (value) =>
-        foreign.has(value) ? dmErrors.valueNotInMysql([quoteTable(source.schema, source.name), name]) : null,
-      );
+      planned = withRefusal(planned, (value) => (foreign.has(value) ? dmErrors.valueNotInMysql([sourceName, name]) : null));
     columns.push(jsonColumns.includes(index) && there?.type.name === "json" ? withExactJson(planned) : planned);
     targetOf.push(there);
   });
