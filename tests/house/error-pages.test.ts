@@ -9,7 +9,7 @@ const page = join(root, "docs/errors.md");
 /** Sections of the page, each with the greatest code that belongs to it. */
 const sections = [
   { title: "Migration", last: 59999 },
-  { title: "Metadata store and calls between processes", last: 62999 },
+  { title: "Metadata store, processes and calls between them", last: 62999 },
   { title: "Placement driver", last: 63999 },
   { title: "Client of the placement driver", last: 71999 },
   { title: "Region store", last: 72999 },

@@ -51,6 +51,8 @@ test.each([
   ["waits for others", "starting", 0, "starting\n", "stopped during startup"],
   ["waits at its end", "serving", 0, "starting\nserving\n", "shutdown timed out"],
   ["cannot start", undefined, 2, "starting\n", "fail to start: the port is taken\n"],
+  ["cannot log", undefined, 2, "", "fail to start: [code=62101:"],
+  ["has no folder", undefined, 2, "starting\n", "Message: cannot use /dev/null"],
   ["cannot continue", undefined, 3, "starting\nserving\n", "the disk is gone\n"],
 ])("%s: exit code and texts", async (way, until, code, out, err) => {
   const ended = await run(way, until);

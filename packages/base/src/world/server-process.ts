@@ -1,6 +1,8 @@
 /** The edge of a server's process: its log, signals and exit codes. */
 import { flushCompileCache } from "node:module";
+import { causeText } from "../core/errors.ts";
 import { createLogger, type LogLevel } from "../logger.ts";
+import { explainFileError } from "./errors.ts";
 import { logFile } from "./log-file.ts";
 import { nodeClock, nodeWorld } from "./node-world.ts";
 import type { World } from "./world.ts";
@@ -50,7 +52,13 @@ export async function runServerProcess<C>(options: ServerProcess<C>): Promise<ne
   }
   // neither a closed log pipe nor a full log disk is a reason to exit
   for (const stream of [process.stdout, process.stderr]) stream.on("error", () => {});
-  const world = worldWithLog(options.log(launch.config));
+  let world: World;
+  try {
+    world = worldWithLog(options.log(launch.config));
+  } catch (error) {
+    process.stderr.write(`fail to start: ${causeText(explainFileError(error))}\n`);
+    process.exit(options.startFailedCode);
+  }
   const stopped = new Promise<"signal">((resolve) => {
     for (const name of ["SIGHUP", "SIGINT", "SIGTERM", "SIGQUIT"] as const)
       process.on(name, () => {
@@ -61,8 +69,9 @@ export async function runServerProcess<C>(options: ServerProcess<C>): Promise<ne
   });
   // Node saves compiled code only at a clean exit, so a restart after a crash would compile everything again.
   flushCompileCache();
-  const failed = (what: string, error: unknown) => {
-    process.stderr.write(`${what}${error instanceof Error ? error.message : String(error)}\n`);
+  const failed = (what: string, cause: unknown) => {
+    const error = explainFileError(cause);
+    process.stderr.write(`${what}${causeText(error)}\n`);
     // A failed start is reported once, even if the log also goes to standard error.
     if (what !== "" && options.log(launch.config).file === "") return;
     world.log.fatal(what === "" ? "the process cannot continue" : "fail to start", { error });

@@ -8,10 +8,11 @@ setInterval(() => {}, 1000);
 
 await runServerProcess<{ readonly way: string }>({
   launch: way === "help" ? { kind: "text", to: "stdout", text: "how to\n", code: 0 } : { kind: "run", config: { way } },
-  log: () => ({ level: "info", file: "", format: "text" }),
+  log: () => ({ level: "info", file: way === "cannot log" ? "/dev/null/log" : "", format: "text" }),
   start: async (world) => {
     process.stdout.write("starting\n");
     if (way === "cannot start") throw new Error("the port is taken");
+    if (way === "has no folder") await world.disk.makeFolder("/dev/null/data");
     if (way === "waits for others") await never;
     process.stdout.write("serving\n");
     if (way === "talks on") process.stdin.on("data", () => world.log.info("heard")).on("end", () => process.stdout.write("heard it all\n"));
