@@ -291,6 +291,8 @@ describe("requests that would do something else than was asked", () => {
     ["/operators", { name: "split-region", region_id: 100, policy: "usekey" }, "needs at least one key"],
     ["/stores/limit?ttlSecond=2", { rate: 9 }, "ttlSecond"],
     ["/stores/limit", { rate: 9, labels: "zone=east" }, "labels must be an object"],
+    ["/stores/limit", { rate: 9, labels: { zone: ["east"] } }, "labels must be an object"],
+    ["/schedulers", { name: "evict-leader-scheduler", store_id: 1, ranges: ["a", "b"] }, "leave out ranges"],
     ["/schedulers", { name: "scatter-range", range_name: "x" }, "start_key and end_key"],
     ["/schedulers", { name: "scatter-range", range_name: "x", start_key: 61, end_key: "" }, "start_key and end_key"],
     ["/config/region-label/rule", { ...labelRule, data: [{ startKey: "61", endKey: "62" }] }, "start_key and end_key"],

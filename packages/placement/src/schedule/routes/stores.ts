@@ -259,7 +259,8 @@ function limitBody(request: PdHttpRequest): {
   const type = body["type"];
   if (type !== undefined && !limitTypes.includes(type as LimitType)) throw refusal(400, "unknown type");
   const labels = body["labels"] ?? {};
-  if (!isRecord(labels)) throw refusal(400, 'labels must be an object, such as {"zone": "east"}');
+  if (!isRecord(labels) || Object.values(labels).some((value) => typeof value === "object"))
+    throw refusal(400, 'labels must be an object, such as {"zone": "east"}');
   const pairs = Object.entries(labels).map(([key, value]) => [key, String(value)] as const);
   return { rate: Math.min(rate, unlimitedRate), types: type === undefined ? limitTypes : [type as LimitType], labels: pairs };
 }

@@ -14,6 +14,9 @@ export const forStores: Pick<SchedulerDefinition, "defaults" | "args"> = {
   args: {
     fromRequest: ({ body }) => {
       const id = numberOf(body["store_id"]);
+      const ranges = body["ranges"] ?? [];
+      if (!Array.isArray(ranges) || ranges.some((key) => key !== ""))
+        return { refusal: "this scheduler applies to all regions of the store; leave out ranges, or use placement rules for a range" };
       return id === null ? { refusal: "missing store id" } : { config: withStore({}, id) };
     },
     parse: ([id]) => (id === undefined ? null : withStore({}, Number(id))),
