@@ -64,9 +64,15 @@ test("a line that has no effect is reported: a value that is set again, a misspe
   ]);
 });
 
+test("a line that was meant to override a key is reported although the key is there", async () => {
+  const tool = testTool(withFile("PORT_NUM = 1\nPROT_NUM = 2\n[DSC0]\nPORT_NUM = 3"));
+  expect((await readIni(tool, "a.ini")).top.optional("PORT_NUM")).toBe("1");
+  expect(tool.output()).toMatch(/a.ini:2: PROT_NUM is ignored.*\n.*a.ini:4: PORT_NUM is ignored/);
+});
+
 test("UTF-16 without a byte-order mark and UTF-32 are refused by name", async () => {
   for (const bytes of ["a\0=\x001\0", "\xff\xfe\0\0a\0\0\0"])
-    await expect(readIni(testTool(withFile(bytes)), "a.ini")).rejects.toThrow("a.ini: has NUL bytes, as in UTF-32 or in UTF-16");
+    await expect(readIni(testTool(withFile(bytes)), "a.ini")).rejects.toThrow("a.ini:1: has NUL bytes, as in UTF-32 or in UTF-16");
 });
 
 test("UTF-16 with a byte-order mark is read in both orders", async () => {

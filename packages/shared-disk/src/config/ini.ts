@@ -32,15 +32,16 @@ export const nodeCountMax = 8;
 export function parseIni(content: string, file: string, warn?: Warn): Ini {
   const sections: IniSection[] = [];
   const top = new IniSection(file, "", 1, warn, sections);
+  const lines = content.split(/\r\n?|\n/);
   if (content.includes("\0"))
     throw errors.badIni(
-      file,
+      `${file}:${lines.findIndex((line) => line.includes("\0")) + 1}`,
       text(
         "has NUL bytes, as in UTF-32 or in UTF-16 without a byte-order mark; save it as UTF-8",
         "含有 NUL 字节，可能是 UTF-32 或没有字节序标记的 UTF-16；请另存为 UTF-8",
       ),
     );
-  for (const [index, raw] of content.split(/\r\n?|\n/).entries()) {
+  for (const [index, raw] of lines.entries()) {
     const line = raw.replace(/^\s*\/\/.*|(^|\s)#.*/s, "").trim();
     if (line === "") continue;
     const place = `${file}:${index + 1}`;
@@ -89,8 +90,8 @@ export class IniSection {
 
   optional(key: string): string | undefined {
     const last = this.entries.findLast((entry) => entry.key === key);
-    if (last === undefined) this.#warnOfStrays(key);
-    else
+    this.#warnOfStrays(key);
+    if (last !== undefined)
       for (const entry of this.entries.filter((each) => each.key === key && each.value !== last.value))
         this.#warnOfIgnored(entry, text(`line ${last.line} sets it again`, `第 ${last.line} 行再次设置了它`));
     return last?.value || undefined;
