@@ -5,7 +5,7 @@
 import { type ColumnDefinition, parseCreateTable } from "@skein/mysql";
 import type { DatabaseServer } from "@skein/servers";
 import { describe, expect, test } from "vitest";
-import { catchUp, dumpAndLoad, prepare } from "../sync/testing/history.ts";
+import { catchUp, dumpAndLoad, prepare, warningsOf } from "../sync/testing/history.ts";
 import { useLeanServers } from "../sync/testing/lean-servers.ts";
 import { changesValue } from "./core/converted-values.ts";
 
@@ -60,6 +60,8 @@ function isSame(value: string, own: string, arrived: string, there: string): boo
 }
 
 async function passes(target: DatabaseServer, own: string, there: string, value: string): Promise<boolean> {
+  // It arrives as its bytes, which the tests of keys read back.
+  if (own.startsWith("BIT") && there.includes("BINARY")) return false;
   const bytes = /FLOAT|DOUBLE/.test(own) ? String(Number(value)) : Buffer.from(value).toString("latin1");
   if (changesValue(columnOf(own), columnOf(there))?.(bytes) === true) return false;
   const insert = `INSERT probe.t (id, c${targetTypes.indexOf(there)}) VALUES (1, ${literalOf(own, value)})`;
@@ -106,3 +108,54 @@ describe.each(["other", "mysql"] as const)("into %s", (name) => {
     }
   });
 });
+
+describe.each(["other", "mysql"] as const)("in %s", (name) => {
+  const types = ["BIGINT", "BIGINT(21) ZEROFILL", "DECIMAL(22,2)", "BIT(64)", "VARCHAR(30)", "CHAR(30)", "VARBINARY(30)"];
+  // As doubles, they are all one number.
+  const keyOf = (id: number) => `123456789012345678${id}`;
+
+  test.each(types)("a change finds only its own row by a %s", async (own) => {
+    const [source, target] = [servers.mariadb, servers[name]];
+    const tables = types
+      .filter((there) => there !== own && (!there.startsWith("BIT") || isNumeric(own)))
+      .flatMap((there) => ["PRIMARY KEY", ""].map((key) => ({ there, key })))
+      .filter(({ there }) => changesValue(columnOf(own), columnOf(there))?.(keyOf(1)) !== true);
+    const each = (sql: (table: string, there: string, key: string) => string) =>
+      tables.map(({ there, key }, at) => sql(`t${at}`, there, key)).join(";");
+    const literal = (id: number) => literalOf(own, keyOf(id));
+    const rows = (...ids: number[]) => ids.map((id) => `(${literal(id)}, 0)`).join();
+    const config = await prepare(source, target, {
+      prepared: each((table, there, key) => `CREATE TABLE ${table} (k ${there} ${key}, v INT)`),
+      copied: each((table, _, key) => `CREATE TABLE ${table} (k ${own} ${key}, v INT); INSERT ${table} VALUES ${rows(1, 2, 3, 4, 5)}`),
+      logged: each(
+        (table) => `INSERT ${table} VALUES ${rows(6, 7, 8)}; DELETE FROM ${table} WHERE k = ${literal(2)};
+          UPDATE ${table} SET v = 1 WHERE k = ${literal(3)}; DELETE FROM ${table} WHERE k IN (${literal(4)}, ${literal(7)});
+          UPDATE ${table} SET k = ${literal(9)} WHERE k = ${literal(8)}`,
+      ),
+    });
+    const warnings = await warningsOf(config);
+    for (const [at, { there, key }] of tables.entries()) {
+      const isBits = own.startsWith("BIT") && there.includes("BINARY");
+      const printed = isBits ? "CONV(HEX(k), 16, 10)" : isNumeric(there) ? "k + 0" : "k";
+      const found = await target.sql(`SELECT CAST(${printed} AS CHAR) AS k, v FROM d.t${at} ORDER BY 1`);
+      const zeros = own.includes("ZEROFILL") && !isNumeric(there) ? "00" : "";
+      const expected = [1, 3, 5, 6, 9].map((id) => `${zeros}${keyOf(id)} ${id === 3 ? 1 : 0}`);
+      expect(
+        found.map(({ k, v }) => `${String(k).replace(".00", "")} ${v}`),
+        `${there} ${key}`,
+      ).toEqual(expected);
+    }
+    // Text is reported if its number prints in another form.
+    if (isNumeric(own)) expect(warnings.filter(({ code }) => code === 36174).map(({ detail }) => detail)).toEqual([]);
+  });
+});
+
+test("a load stops at leading zeros that text would lose", () =>
+  expect(
+    dumpAndLoad(
+      servers.mariadb,
+      servers.other,
+      "CREATE TABLE t (zip INT(5) ZEROFILL); INSERT t VALUES (1234)",
+      "CREATE TABLE t (zip CHAR(5))",
+    ),
+  ).rejects.toThrow(/code=36104.*01234/s));

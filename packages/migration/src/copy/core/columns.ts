@@ -9,9 +9,9 @@
  *   float, double    quoted: `-0` as a number literal would lose its sign
  *   json, uuid, …    refuse binary strings: an introducer says that it is text
  *   other charset    an introducer names the source column's, the target converts
- *   bit, geometry    hexadecimal; a BIT goes into another type as its number, as in replication
+ *   bit, geometry    hexadecimal; a BIT goes into any type but bytes as its number, as in replication
  *   empty geometry   no literal gives it; the column's own name in VALUES leaves it as a new row has it
- *   numbers          unquoted, where the target would read their digits as bits or as a name
+ *   numbers          unquoted, where the target would read their digits as bits or as a name; quoted, to keep ZEROFILL in text
  *   year(2)          the server prints two digits of the year that it stores
  *   generated        left out, the target makes it; except for the start time of a system-versioned row
  */
@@ -19,6 +19,7 @@ import {
   type ByteString,
   type ColumnDefinition,
   findColumn,
+  isBytesType,
   isRowEnd,
   isRowStart,
   jsonTypesSql,
@@ -30,6 +31,7 @@ import { hasOwnForm } from "../../target/core/definition-differences.ts";
 import { againstDriftSql, mayDrift } from "../../target/core/drifting-doubles.ts";
 import { bytesOf } from "../../target/core/meta-tables.ts";
 import { isShortYear, wholeYear } from "../../target/core/short-years.ts";
+import { stringForm } from "../../target/core/string-forms.ts";
 import { hasTwins } from "../../target/core/twin-members.ts";
 import type { EncodedColumn } from "./encode-rows.ts";
 import { utcValue } from "./utc-time.ts";
@@ -159,7 +161,7 @@ const misreadsParameter = ({ type }: ColumnDefinition): boolean => type.name ===
 
 /** An ENUM or SET with the member '' prints different values alike, and one with 'a' and 'A' may read them alike. */
 function needsNumbers({ type }: ColumnDefinition, target: ColumnDefinition | undefined): boolean {
-  if (type.name === "bit") return target !== undefined && target.type.name !== "bit";
+  if (type.name === "bit") return target !== undefined && target.type.name !== "bit" && !isBytesType(target.type.name);
   return (
     type.members !== undefined &&
     hasTwins(["", ...type.members]) &&
@@ -173,7 +175,7 @@ function encodedColumn({ type }: ColumnDefinition, target: ColumnDefinition, isJ
   switch (family) {
     case "integer":
     case "decimal":
-      return { kind: "plain", introducer: "" };
+      return { kind: stringForm(type, target.type) === null ? "plain" : "quoted", introducer: "" };
     case "float":
     case "temporal":
       return { kind: "quoted", introducer: "" };

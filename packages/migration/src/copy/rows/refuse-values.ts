@@ -3,6 +3,7 @@ import {
   type ColumnDefinition,
   dialectOf,
   encodingOf,
+  isBytesType,
   parseTextRow,
   quoteTable,
   type RowPacketBatch,
@@ -15,6 +16,7 @@ import { hasLongTimestamps } from "../../sync/ddl/server-defaults.ts";
 import { becomesOther, changesValue, hasHiddenDigits, replacesNull, shownValue } from "../../target/core/converted-values.ts";
 import { textOf } from "../../target/core/meta-tables.ts";
 import { shortTimestampMax, valuesNotHeld } from "../../target/core/strictness.ts";
+import { stringForm } from "../../target/core/string-forms.ts";
 import type { CopyRun, CopyTable } from "../copy-run.ts";
 import { listedColumns } from "../core/insert-doubts.ts";
 import { insertedColumns, insertedRows } from "../dump/core/split-sql.ts";
@@ -58,6 +60,7 @@ export function insertRefusal(servers: Servers, source: TableDefinition, target:
   const checksOf: ChecksOf = (column, there) => [
     ...ofFamily(column, there),
     ...bitChecks(column, there, table, servers.target.flavor),
+    ...zerofillChecks(column, there, table),
     ...typeChecks(column, there, table),
     ...charsetChecks(column, there, table),
     ...(hasLongTimestamps(servers.target) ? [] : timestampChecks(column, there, table)),
@@ -142,7 +145,7 @@ function timestampChecks({ type: own }: ColumnDefinition, { name, type: there }:
   return [valueCheck(late, isRefused, changed(name, table))];
 }
 
-/** A dump has a BIT as bytes, which only a BIT and MySQL's numeric types take for that number. */
+/** A dump has a BIT as bytes, which MariaDB's numeric types and all types of text misread. */
 function bitChecks(
   { type: own }: ColumnDefinition,
   { name, type: there }: ColumnDefinition,
@@ -150,9 +153,15 @@ function bitChecks(
   flavor: ServerFlavor,
 ): ValueCheck[] {
   const isNumeric = /^(?:integer|decimal|float)$/.test(typeFacts[there.name].family);
-  if (own.name !== "bit" || there.name === "bit" || (isNumeric && flavor !== "mariadb")) return [];
+  if (own.name !== "bit" || there.name === "bit" || isBytesType(there.name) || (isNumeric && flavor !== "mariadb")) return [];
   const errorOf = () => dmErrors.valueChanged([name, "in a dump file", `${table}: a load does not convert BIT to ${there.name}`]);
   return [valueCheck(/^/, (value) => value !== null, errorOf)];
+}
+
+/** A dump has numbers unquoted, so text would lose their leading zeros. */
+function zerofillChecks({ type: own }: ColumnDefinition, { name, type: there }: ColumnDefinition, table: string): ValueCheck[] {
+  if (own.zerofill !== true || stringForm(own, there) === null) return [];
+  return [valueCheck(/0/, (value) => /^0\d/.test(value ?? ""), changed(name, table))];
 }
 
 /** A dump does not say which charset its text has, so the target would take the bytes for text in its own. */

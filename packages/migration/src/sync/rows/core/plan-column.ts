@@ -5,6 +5,8 @@ import {
   type ColumnDefinition,
   exactJsonSql,
   hasJsonMarks,
+  isIntegerType,
+  isTextOrBytesType,
   quoteByteString,
   quoteIdentifier,
   type TypeFamily,
@@ -18,6 +20,7 @@ import { againstDrift, mayDrift } from "../../../target/core/drifting-doubles.ts
 import { memberText } from "../../../target/core/member-text.ts";
 import { bytesOf } from "../../../target/core/meta-tables.ts";
 import { isShortYear, shortYearLiteral, wholeYear } from "../../../target/core/short-years.ts";
+import { stringForm } from "../../../target/core/string-forms.ts";
 import { defaultSqlFor } from "../../core/column-defaults.ts";
 import { lacksCharset } from "../../tables/core/first-structure.ts";
 import { storedForm } from "./stored-form.ts";
@@ -82,6 +85,11 @@ export function planColumn(
   sourceIndex: number,
   sourceTable: string,
 ): PlanColumn {
+  const form = target === undefined ? null : stringForm(source.type, target.type);
+  if (form !== null) {
+    const column = planColumn({ ...source, type: form.type }, target, sourceIndex, sourceTable);
+    return { ...writtenAs(column, (value) => (value === null ? null : form.of(String(value)))), defaultSql: defaultSqlFor(source, target) };
+  }
   const label = `${source.name} of ${sourceTable}`;
   const introducer = introducerOf(source, target);
   const { family } = typeFacts[source.type.name];
@@ -120,6 +128,8 @@ export function planColumn(
   };
   // A plain literal is a binary string here, and comparing with one would leave the index of a text column unused.
   const compareWith = isText ? charsetIntroducer(source.type.charset) : introducer;
+  const isStoredAsString = target !== undefined && isTextOrBytesType(target.type.name);
+  const isStoredAsNumber = target !== undefined && (isIntegerType(target.type.name) || target.type.name === "decimal");
   const isFloat32 = source.type.name === "float";
   const comparable = (value: Value): ByteString => {
     if (value === null) return "NULL";
@@ -127,7 +137,10 @@ export function planColumn(
     if (isUnknown) refuseUnknown(label, value);
     // Servers compare a SET as a signed number.
     if (numberOf !== null && source.type.members?.includes("") === true) return String(BigInt.asIntN(64, BigInt(numberOf(value))));
-    if (typeof value === "string") return isNumber && digits.test(value) ? value : compareWith + quoteByteString(value);
+    // Servers compare a number and a text as doubles, which takes long ids for equal.
+    if (isNumber && isStoredAsString) return quoteByteString(String(value));
+    if (typeof value === "string")
+      return (isNumber || isStoredAsNumber) && digits.test(value) ? value : compareWith + quoteByteString(value);
     return String(isFloat32 ? Math.fround(Number(value)) : value);
   };
   const sqlName = quoteIdentifier(bytesOf(target?.name ?? source.name));
@@ -178,6 +191,10 @@ function soughtAs(column: PlanColumn, convert: (value: Value) => Value): PlanCol
   };
 }
 
+function writtenAs(column: PlanColumn, convert: (value: Value) => Value): PlanColumn {
+  return { ...soughtAs(column, convert), literal: (value) => column.literal(convert(value)) };
+}
+
 function withCentury(column: PlanColumn): PlanColumn {
   const sql = wholeYear(column.sqlName);
   // The first half lets an index serve.
@@ -193,7 +210,7 @@ function withCentury(column: PlanColumn): PlanColumn {
 /** The numbers that stand for ambiguous values mean something else in a column without the same members. */
 function withMemberText(column: PlanColumn, { type }: ColumnDefinition): PlanColumn {
   const textOf = (value: Value) => (value === null || typeof value === "string" ? value : bytesOf(memberText(type, BigInt(value))));
-  return { ...soughtAs(column, textOf), literal: (value) => column.literal(textOf(value)) };
+  return writtenAs(column, textOf);
 }
 
 const printed = (sql: ByteString) => `CAST(CAST(${sql} AS CHAR CHARACTER SET utf8mb4) AS BINARY)`;
