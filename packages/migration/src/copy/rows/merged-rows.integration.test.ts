@@ -1,7 +1,7 @@
 import { mkdtemp, mkdtempDisposable, rm } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { type DatabaseServer, startMariadb } from "@skein/servers";
+import { type DatabaseServer, startMariadb, startMysql } from "@skein/servers";
 import { afterAll, beforeAll, beforeEach, expect, test } from "vitest";
 import { checkTask } from "../../check/check-task.ts";
 import { emptyTableFilter, type LoaderConfig, type SubtaskConfig } from "../../config/subtask-config.ts";
@@ -263,4 +263,16 @@ test("a table that stopped the copy is left out once the task excludes it", asyn
   await copy(shard("a", {}, { blockAllowList: { ...emptyTableFilter, doDbs: ["a"], ignoreTables: [{ schema: "a", table: "refused" }] } }));
   expect(await merged()).toEqual(await source.sql("SELECT * FROM a.t ORDER BY id"));
   expect(await target.sql("SELECT * FROM a.refused")).toEqual([]);
+});
+
+test("a row in the way is removed alone, although MySQL keeps long ids as text", async () => {
+  await using mysql = await startMysql(world);
+  await source.sql(`DROP TABLE a.t, b.t; CREATE TABLE a.t (id BIGINT PRIMARY KEY, v INT); CREATE TABLE b.t LIKE a.t;
+    INSERT a.t VALUES (1234567890123456781, 1); INSERT b.t VALUES (1234567890123456782, 2)`);
+  await mysql.sql("CREATE DATABASE merged; CREATE TABLE merged.t (id VARCHAR(20) PRIMARY KEY, v INT)");
+  const { to } = subtask(source, mysql);
+  await copy(shard("a", {}, { to }));
+  await mysql.sql("INSERT merged.t VALUES ('1234567890123456782', 0)");
+  await copy(shard("b", {}, { to }));
+  expect(await mysql.sql("SELECT * FROM merged.t ORDER BY id")).toEqual(await shards());
 });
