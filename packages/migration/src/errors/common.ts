@@ -296,6 +296,12 @@ export const commonErrors = {
     (schema: string) => `${schema} has the name of a system database, so it is not migrated`,
     "Please move its tables to another database, or copy them by hand. `validation clear-warnings` removes this warning from the status.",
   ),
+  convertedInUtc: check(
+    26169,
+    (column: string, own: string, there: string) =>
+      `${column} is ${own} in the source and ${there} in the target, and is converted in UTC whatever \`timezone\` says: sessions in another time zone read other times there`,
+    "If the application does not work in UTC, please give the column the source's type, and convert it with ALTER TABLE in the application's zone after the cutover.",
+  ),
   targetEvent: check(
     26137,
     (event: string) => `the target's event ${event} may change migrated rows, or repeat the work of the source's, while it is enabled`,

@@ -336,3 +336,13 @@ test.each([
   const server = (serverVersion: string) => ({ flavor: "mysql", serverVersion, isTiDB: false }) as const;
   expect(versionRisks(table, null, server("8.0.33"), server("9.7.4"))).toHaveLength(count);
 });
+
+test.each([
+  ["TIMESTAMP NULL", "DATETIME", [26169]],
+  ["VARCHAR(19)", "TIMESTAMP NULL", [26169]],
+  ["TIMESTAMP NULL", "TIMESTAMP(3) NULL", []],
+  ["DATE", "DATETIME", []],
+])("a %s that the target has as %s gives %j", (own, there, expected) => {
+  const table = (type: string) => parseCreateTable(`CREATE TABLE t (at ${type})`, { flavor: "mysql", schema: "d" });
+  expect(valueRisks(table(own), table(there), false).map(({ code }) => code)).toEqual(expected);
+});

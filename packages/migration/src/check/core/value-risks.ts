@@ -60,7 +60,10 @@ export function columnRisks(
   const name = `${quoteTable(source.schema, source.name)}.${quoteIdentifier(column.name)}`;
   if (isOtherFamily && !isTiDB && isCascaded(column, target) && losesPadding(column.name, source, target))
     risks.push(dmErrors.unpaddedCascade([name]));
-  const own = source.columns.find((each) => each.name === column.name)?.type.collation;
+  const type = findColumn(source.columns, column.name)?.type;
+  if (type !== undefined && column.generated === undefined && (type.name === "timestamp") !== (column.type.name === "timestamp"))
+    risks.push(dmErrors.convertedInUtc([name, type.name.toUpperCase(), column.type.name.toUpperCase()]));
+  const own = type?.collation;
   const other = column.type.collation;
   if (own != null && other != null && isCascaded(column, target)) {
     const differs = isTiDB ? own !== other.replace(/^utf8_/, "utf8mb3_") : isOtherFamily && hasOtherRules(own, other);
