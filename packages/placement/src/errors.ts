@@ -111,7 +111,7 @@ export const pdErrors = {
   regionStorage: pd(
     63032,
     (path: string) => `the regions' file ${path} cannot be read or written`,
-    "Please check the disk; the file is safe to delete, since heartbeats restore the regions.",
+    "Please check its permissions and the disk; the file is safe to delete, since heartbeats restore the regions.",
     "high",
   ),
   regionCount: pd(63033, (id: number) => `region ${id} is not fully replicated`),

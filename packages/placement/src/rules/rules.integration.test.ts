@@ -298,6 +298,8 @@ describe("requests that would do something else than was asked", () => {
     ["/config/region-label/rule", { ...labelRule, data: [{ startKey: "61", endKey: "62" }] }, "start_key and end_key"],
     ["/config/region-label/rule", { ...labelRule, data: [{ start_key: 61, end_key: 62 }] }, "start_key and end_key"],
     ["/config/region-label/rule", { ...labelRule, labels: [{ key: "k", value: "v", ttl: 60 }] }, "invalid ttl 60"],
+    ["/config/region-label/rule", { ...labelRule, data: [{ start_key: "61", endkey: "62" }] }, "start_key and end_key"],
+    ["/schedulers", { name: "scatter-range", range_name: "x", start_key: "a", endkey: "b" }, "start_key and end_key"],
     ["/config/region-label/rule", { ...labelRule, index: "first" }, "index"],
   ])("%s refuses %j", async (path, body, why) => {
     await using own = await startPd();

@@ -151,9 +151,11 @@ export function readLabelRule(
   if (!Array.isArray(data) || data.length === 0) return "[PD:region:ErrRegionRuleContent]invalid region rule content, no key ranges";
   const ranges: LabelRange[] = [];
   for (const range of data as readonly unknown[]) {
-    const { start_key: start, end_key: end } = isRecord(range) ? range : {};
+    const { start_key: start, end_key: end, ...others } = isRecord(range) ? range : {};
+    // One end may be left open, unless it looks misspelt.
+    const lacksEnds = Object.keys(others).length > 0 ? start == null || end == null : (start ?? end) == null;
     const [startKeyHex, endKeyHex] = [start ?? "", end ?? ""];
-    if ((start ?? end) == null || typeof startKeyHex !== "string" || typeof endKeyHex !== "string")
+    if (lacksEnds || typeof startKeyHex !== "string" || typeof endKeyHex !== "string")
       return "[PD:region:ErrRegionRuleContent]invalid region rule content, a range needs start_key and end_key as strings";
     const [startKey, endKey] = [keyOfHex(startKeyHex), keyOfHex(endKeyHex)];
     if (startKey === null) return `[PD:hex:ErrHexDecodingString]decode string ${startKeyHex} error`;

@@ -18,7 +18,9 @@ export const scatterRangeScheduler = defineScheduler({
       const key = (item: string) => percentBytes(textOf(body[item]), true);
       if (name === "") return { refusal: "missing range name" };
       const given = [body["start_key"], body["end_key"]].filter((each) => each != null);
-      if (given.length === 0 || given.some((each) => typeof each !== "string"))
+      // One end may be left open, unless it looks misspelt.
+      const hasOthers = Object.keys(body).some((item) => !["name", "range_name", "start_key", "end_key"].includes(item));
+      if (given.length < (hasOthers ? 2 : 1) || given.some((each) => typeof each !== "string"))
         return { refusal: 'give start_key and end_key as strings; "" leaves that end open' };
       return { config: scatterRangeConfig(name, key("start_key"), key("end_key")) };
     },
