@@ -78,6 +78,9 @@ export const errors = {
   ),
   notFound: defineError(-2405, (path: string) => text(`file or directory [${path}] does not exist`, `文件或目录[${path}]不存在`)),
   cannotOpen: defineError(-4546, (path: string, reason: string) =>
-    text(`cannot open [${path}]: ${reason}`, `打开文件失败 [${path}]: ${reason}`),
+    text(
+      `cannot open [${path}]: ${reason}; check the path and this user's permissions`,
+      `打开文件失败 [${path}]: ${reason}；请检查路径和当前用户的权限`,
+    ),
   ),
 };

@@ -18,7 +18,12 @@ import { refuseWhileRunning } from "./offline.ts";
 export async function readConfigFile(tool: Tool, path: string): Promise<ConfigFile> {
   const file = parseConfig(await readIni(tool, path));
   for (const key of unknownKeys(file.config))
-    tool.say(text(`[WARNING]${path}: unknown key ${key} has no effect`, `[WARNING]${path}: 未知配置项 ${key} 不起作用`));
+    tool.say(
+      text(
+        `[WARNING]${path}: unknown key ${key} has no effect; check its spelling and its section`,
+        `[WARNING]${path}: 未知配置项 ${key} 不起作用，请检查拼写和所在的节`,
+      ),
+    );
   return file;
 }
 

@@ -6,6 +6,7 @@ import { text } from "../text.ts";
 import { parseAddress } from "./address.ts";
 import { readArguments } from "./arguments.ts";
 import { formatElapsed, runConsole, withoutPasswords, wordsOf } from "./console.ts";
+import { cssmIniOf } from "./cssm-ini.ts";
 import { parseIni } from "./ini.ts";
 import { malFingerprint, malIniOf } from "./mal-ini.ts";
 import { pathMapper } from "./mapped-world.ts";
@@ -68,6 +69,17 @@ test("a line that was meant to override a key is reported although the key is th
   const tool = testTool(withFile("PORT_NUM = 1\nPROT_NUM = 2\n[DSC0]\nPORT_NUM = 3"));
   expect((await readIni(tool, "a.ini")).top.optional("PORT_NUM")).toBe("1");
   expect(tool.output()).toMatch(/a.ini:2: PROT_NUM is ignored.*\n.*a.ini:4: PORT_NUM is ignored/);
+});
+
+test("a key of the sections that stands above them is reported once", async () => {
+  const tool = testTool(withFile("PORT_NUM = 1\n[DSC0]\n[DSC1]"));
+  for (const section of (await readIni(tool, "a.ini")).sections) expect(section.optional("PORT_NUM")).toBeUndefined();
+  expect(tool.output()).toBe("warning: a.ini:1: PORT_NUM is ignored; move it into a section\n");
+});
+
+test("a wrong item of a list is named by its own line", async () => {
+  const ini = await readIni(testTool(withFile("CSSM_OGUID = 1\nCSSM_CSS_IP = a;1\nCSSM_CSS_IP = b:2000")), "a.ini");
+  expect(() => cssmIniOf(ini)).toThrow("a.ini:2: CSSM_CSS_IP");
 });
 
 test("UTF-16 without a byte-order mark and UTF-32 are refused by name", async () => {

@@ -17,7 +17,7 @@ export function cssmIniOf({ file, top }: Ini): CssmIni {
   const written = top.all("CSSM_CSS_IP");
   const addresses = (written.length === 0 ? [top.required("CSSM_CSS_IP")] : written).map((value) => {
     const address = parseAddress(value);
-    if (address === null) throw top.problem("CSSM_CSS_IP", text(`"${value}" is not IP:PORT`, `"${value}" 不是 IP:PORT 格式`));
+    if (address === null) throw top.problem("CSSM_CSS_IP", text(`"${value}" is not IP:PORT`, `"${value}" 不是 IP:PORT 格式`), value);
     return address;
   });
   const isUnlimited = top.integer("CSSM_LOG_SPACE_LIMIT", { min: 0, max: 4096, default: 0 }) === 0;

@@ -52,7 +52,7 @@ export function parseIni(content: string, file: string, warn?: Warn): Ini {
       );
     const [, name] = /^\[([^\]]+)\](?:#.*)?$/.exec(line) ?? [];
     const [, key, value = ""] = /^([^\s=[]+)\s*=\s*(.*)$/.exec(line) ?? [];
-    if (name !== undefined) sections.push(new IniSection(file, name.trim(), index + 1, warn));
+    if (name !== undefined) sections.push(new IniSection(file, name.trim(), index + 1, warn, [top]));
     else if (key !== undefined) (sections.at(-1) ?? top).entries.push({ key: key.toUpperCase(), value, line: index + 1 });
     else throw errors.badIni(place, text("expected KEY = VALUE or [SECTION]", "应为 KEY = VALUE 或 [SECTION]"));
   }
@@ -71,12 +71,12 @@ export class IniSection {
   readonly line: number;
   readonly entries: IniEntry[] = [];
   readonly #warn: Warn | undefined;
-  readonly #below: readonly IniSection[];
+  readonly #others: readonly IniSection[];
   readonly #reported = new Set<IniEntry>();
 
-  /** `below`: for the top of a file, the sections into which its keys may have slipped. */
-  constructor(file: string, name: string, line: number, warn?: Warn, below: readonly IniSection[] = []) {
-    this.#below = below;
+  /** `others`: where its keys may stand by mistake; the sections for the top of a file, and the top for a section. */
+  constructor(file: string, name: string, line: number, warn?: Warn, others: readonly IniSection[] = []) {
+    this.#others = others;
     this.#warn = warn;
     this.file = file;
     this.name = name;
@@ -158,10 +158,10 @@ export class IniSection {
     return paths;
   }
 
-  /** An error that names the file, the line and the key; `what` continues the sentence. */
-  problem(key: string, what: Text): DscError {
+  /** An error that names the file, the line and the key; `what` continues the sentence. `value` chooses among repeated keys. */
+  problem(key: string, what: Text, value?: string): DscError {
     const subject = this.name === "" ? key : `[${this.name}] ${key}`;
-    return errors.badIni(this.#placeOf(key), text(`${subject} ${what.en}`, `${subject} ${what.zh}`));
+    return errors.badIni(this.#placeOf(key, value), text(`${subject} ${what.en}`, `${subject} ${what.zh}`));
   }
 
   /** DM has hundreds of keys that mean nothing here, so only one that is a single slip away from the wanted key counts as misspelt. */
@@ -171,8 +171,11 @@ export class IniSection {
     for (const entry of this.entries)
       if (unnumbered(entry.key) !== unnumbered(wanted) && nearestWord(wanted, [entry.key], 1) !== null)
         this.#warnOfIgnored(entry, text(`did you mean ${wanted}?`, `是否应为 ${wanted}？`));
-    for (const entry of this.#below.flatMap(({ entries }) => entries))
-      if (entry.key === wanted) this.#warnOfIgnored(entry, text("move it above the first section", "请将它移到第一个节之前"));
+    const move =
+      this.name === ""
+        ? text("move it above the first section", "请将它移到第一个节之前")
+        : text("move it into a section", "请将它移到节中");
+    for (const other of this.#others) for (const entry of other.entries) if (entry.key === wanted) other.#warnOfIgnored(entry, move);
   }
 
   #warnOfIgnored(entry: IniEntry, why: Text): void {
@@ -182,8 +185,9 @@ export class IniSection {
     this.#warn?.(text(`warning: ${place}: ${entry.key} is ignored; ${why.en}`, `警告：${place}：${entry.key} 已被忽略，${why.zh}`));
   }
 
-  #placeOf(key: string): string {
-    return `${this.file}:${this.entries.findLast((entry) => entry.key === key)?.line ?? this.line}`;
+  #placeOf(key: string, value?: string): string {
+    const entry = this.entries.findLast((each) => each.key === key && (value === undefined || each.value === value));
+    return `${this.file}:${entry?.line ?? this.line}`;
   }
 
   #integerOf(key: string, value: string, { min, max }: IntegerRange): number {
