@@ -22,7 +22,7 @@ const valuesByType: Readonly<Record<string, readonly string[]>> = {
   "BIT(64)": [...numbers, "9007199254740993"],
   "DECIMAL(20,3)": ["0.000", "1.000", "1.500", "1.555", "-2.000", "20240102.000"],
   DOUBLE: ["0", "1", "2", "0.5", "0.1", "1.555", "20240102", "1.2345678e21", "1.2345678e-9"],
-  FLOAT: ["1", "0.5", "2024"],
+  FLOAT: ["1", "0.5", "0.10000000149011612", "2024"],
   YEAR: ["1901", "2024"],
   DATE: ["2024-01-02"],
   "DATETIME(1)": ["2024-01-02 00:00:00.0", "2024-01-02 03:04:05.0", "2024-01-02 03:04:05.5"],
@@ -106,6 +106,11 @@ describe.each(["other", "mysql"] as const)("into %s", (name) => {
       );
       expect(changed).toEqual([]);
     }
+    // Without a key, a row is found by each of its values.
+    const keyless = (sql: string) => sql.replace(" PRIMARY KEY", "");
+    const history = { prepared: keyless(prepared), copied: `${keyless(created)}; ${filled}`, logged: `${filled}; DELETE FROM t` };
+    await catchUp(await prepare(source, target, history));
+    expect(await target.sql("SELECT * FROM d.t")).toEqual([]);
   });
 });
 

@@ -61,9 +61,10 @@ function conversionOf(own: ColumnType, there: ColumnType): ((value: string) => b
   if (isNumber(there)) return becomesNumber(own, there);
   if (isString(own)) return becomesString(own, there);
   const { length = 1 } = there;
-  if (to.padding === "zeros" && from.family !== "fixedBytes") return (value) => value.length !== length;
+  const lengthOf = (value: string) => (own.name === "float" ? String(Math.fround(Number(value))) : value).length;
+  if (to.padding === "zeros" && from.family !== "fixedBytes") return (value) => lengthOf(value) !== length;
   // A server rounds a floating-point number until it fits.
-  return from.family === "float" && isSizedType(there.name) ? (value) => value.length > length : null;
+  return from.family === "float" && isSizedType(there.name) ? (value) => lengthOf(value) > length : null;
 }
 
 const isNumber = ({ name }: ColumnType): boolean => /^(?:integer|decimal|float)$/.test(typeFacts[name].family);
@@ -84,7 +85,8 @@ function becomesNumber(own: ColumnType, there: ColumnType): ((value: string) => 
       if (!isPlain || hasDigitsBeyond(text, there)) return false;
       return family === "decimal" || !hasTooManyDigits(text, there);
     }
-    return (isPlain && !hasTooManyDigits(text, there)) || (there.name === "double" && String(Number(text)) === text);
+    const vanishes = there.name === "float" && /^-?0\.0{37}/.test(text);
+    return (isPlain && !vanishes && !hasTooManyDigits(text, there)) || (there.name === "double" && String(Number(text)) === text);
   };
   return (value) => !isKept(textOf(value, own));
 }

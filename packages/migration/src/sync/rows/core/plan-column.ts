@@ -100,10 +100,11 @@ export function planColumn(
   const numberOf = target !== undefined && hasSameMembers(source, target) ? memberNumber(target) : null;
   const changes = target === undefined ? null : changesValue(source, target);
   const isUnknown = lacksCharset(source) && target !== undefined;
-  // A FLOAT(M,D) rounds the literal as a double before it stores it.
+  const isStoredAsString = target !== undefined && isTextOrBytesType(target.type.name);
+  // A FLOAT(M,D) rounds the literal as a double before it stores it, and a text gets the digits that a copy gives it.
   const isWidenedFloat =
     source.type.name === "float" &&
-    (target?.type.name === "double" || (target?.type.name === "float" && target.type.decimals !== undefined));
+    (isStoredAsString || target?.type.name === "double" || (target?.type.name === "float" && target.type.decimals !== undefined));
   const drifts = mayDrift(source, target);
   const isUtf8 = isText && source.type.charset?.startsWith("utf8") === true;
   const isStoredAsText =
@@ -128,7 +129,6 @@ export function planColumn(
   };
   // A plain literal is a binary string here, and comparing with one would leave the index of a text column unused.
   const compareWith = isText ? charsetIntroducer(source.type.charset) : introducer;
-  const isStoredAsString = target !== undefined && isTextOrBytesType(target.type.name);
   const isStoredAsNumber = target !== undefined && (isIntegerType(target.type.name) || target.type.name === "decimal");
   const isFloat32 = source.type.name === "float";
   const comparable = (value: Value): ByteString => {

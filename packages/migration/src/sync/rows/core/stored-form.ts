@@ -1,13 +1,16 @@
 /** Some columns store another value than they are given, so a row is only found by what the target has made of it. */
-import { type ColumnType, typeFacts, type Value } from "@skein/mysql";
+import { type ColumnType, isBytesType, typeFacts, type Value } from "@skein/mysql";
 import { spaceOf } from "../../../target/core/converted-values.ts";
 import { padsOtherwise } from "../../../target/core/type-room.ts";
 
 /** Null if the type `there` stores the values of `own` as they are, or compares them as if it did. */
 export function storedForm(own: ColumnType, there: ColumnType): ((value: Value) => Value) | null {
   const { family } = typeFacts[own.name];
-  if (family === "decimal" || family === "integer")
-    return there.name === "float" ? (value) => (value === null ? null : Math.fround(Number(value))) : null;
+  if (there.name === "float" && family !== "float")
+    return (value) => (value === null || !Number.isFinite(Math.fround(Number(value))) ? value : Math.fround(Number(value)));
+  if (family === "decimal" || family === "integer") return null;
+  if (isBytesType(own.name) && there.name === "bit")
+    return (value) => (typeof value === "string" ? BigInt(`0x0${Buffer.from(value, "latin1").toString("hex")}`) : value);
   if (!padsOtherwise(own, there)) return null;
   if (typeFacts[there.name].padding === "zeros")
     return (value) => (typeof value === "string" ? value.padEnd(there.length ?? 1, "\0") : value);
