@@ -85,10 +85,10 @@ test("a difference that no log shows stops the cutover", async () => {
 });
 
 test.each([
-  ["a row", "UPDATE store.item SET stock = 7 WHERE id = 2", "`item`"],
-  ["a cascade", "DELETE FROM store.item WHERE id = 3; INSERT INTO store.item (id, name, stock) VALUES (3, 'c', 1)", "`tag`"],
-  ["a statement", "TRUNCATE store.log", "`log`"],
-])("damage after the full comparison is found: %s", async (_kind, sql, table) => {
+  ["a row", "UPDATE store.item SET stock = 7 WHERE id = 2", "`item`", 1],
+  ["a cascade", "DELETE FROM store.item WHERE id = 3; INSERT INTO store.item (id, name, stock) VALUES (3, 'c', 1)", "`tag`", 1],
+  ["a statement", "TRUNCATE store.log", "`log`", 3],
+])("damage after the full comparison is found: %s", async (_kind, sql, table, rows) => {
   const { source, target, dmctl, repair, shows } = migration;
   const cutover = dmctl("cutover t --wait-read-only --reverse=false");
   await shows("cutover t --status", "Waiting for you");
@@ -96,7 +96,7 @@ test.each([
   await source.sql("SET GLOBAL read_only = ON");
   expect(await cutover).toMatch(new RegExp(`${table}.*Verdict: different`, "s"));
   await source.sql("SET GLOBAL read_only = OFF");
-  expect(await repair(" --all-rows")).toContain("Wrote 1 rows");
+  expect(await repair(" --all-rows")).toContain(`Wrote ${rows} rows`);
 });
 
 test("a definition that changes after the full comparison is listed", async () => {

@@ -84,6 +84,18 @@ describe("rows that only the target has", () => {
     expect(await ids()).toBe("1,2");
   });
 
+  test("are counted one by one, as are missing ones, if no key tells them apart", async () => {
+    const copied = "CREATE TABLE t (id INT); INSERT t VALUES (1), (1), (1)";
+    const config = await prepare(source, target, { copied, logged: "DO 0" });
+    await target.sql("UPDATE d.t SET id = 7");
+    await using task = runningTask(config);
+    await synced(task.running, config);
+
+    const { plan, lines } = await repair(task, { allRows: true, apply: "" }, never);
+    expect(lines[0]).toBe("`d`.`t`: delete 3, insert 3");
+    expect(await repair(task, { allRows: true, apply: plan }, never)).toMatchObject({ repaired: 6, remaining: [] });
+  });
+
   test("are no difference in the children of a table whose deletes are filtered", async () => {
     const copied = `CREATE TABLE p (id INT PRIMARY KEY); INSERT p VALUES (1), (2);
       CREATE TABLE t (id INT PRIMARY KEY, FOREIGN KEY (id) REFERENCES p (id) ON DELETE CASCADE); INSERT t VALUES (1), (2)`;

@@ -6,7 +6,7 @@
  */
 import { hexDigest } from "@skein/base";
 import { openConnection } from "@skein/mysql";
-import { describeDifference, kindOf } from "../compare/core/rows.ts";
+import { describeDifference } from "../compare/core/rows.ts";
 import { readKeptRows, settleWithoutExtraRows } from "../compare/extra-rows.ts";
 import type { Confirmed, LiveComparison } from "../compare/live-comparison.ts";
 import type { Servers } from "../compare/servers.ts";
@@ -16,7 +16,7 @@ import { packetBytesSpare } from "../sync/rows/core/statement-groups.ts";
 import { lenientMode, strictMode } from "../target/core/strictness.ts";
 import { presentWarnings } from "../target/row-warning-store.ts";
 import { codedTargetError } from "../target/target-errors.ts";
-import { repairStatements } from "./core/repair-statements.ts";
+import { repairedRows, repairStatements } from "./core/repair-statements.ts";
 import { listErrors, operateErrors, reopenRow } from "./error-rows.ts";
 
 export interface RepairRequest {
@@ -41,7 +41,7 @@ export interface RepairOutcome {
 
 const planRowsMax = 10_000;
 const shownPerTableMax = 20;
-const verbs = { "only in the target": "delete", "missing in the target": "insert", different: "overwrite" } as const;
+const verbs = ["delete", "insert", "overwrite"] as const;
 
 export async function repair(task: RunningTask, request: RepairRequest, signal: AbortSignal): Promise<RepairOutcome> {
   await using servers = serversOf(task);
@@ -76,7 +76,13 @@ export async function repair(task: RunningTask, request: RepairRequest, signal: 
     const ids = errors.filter((error) => error.source === config.sourceId && isEqual(live, error.dstTable, error.key)).map(({ id }) => id);
     await operateErrors(servers.target.pool, config, "ResolveErrOp", ids, signal);
   }
-  return { plan, lines, repaired: planned.length, remaining: remaining([]), cleared: await clearIfEqual() };
+  return {
+    plan,
+    lines,
+    repaired: verbs.reduce((sum, verb) => sum + rowCount(planned, verb), 0),
+    remaining: remaining([]),
+    cleared: await clearIfEqual(),
+  };
 }
 
 /** `validation clear-warnings`: the operator accepts the rows as they are. */
@@ -122,13 +128,17 @@ async function write({ world }: RunningTask, servers: Servers, live: LiveCompari
   await target.execute("COMMIT", signal);
 }
 
-const identityOf = ({ pairing, difference }: Confirmed) => `${pairing.id} ${difference.key} ${kindOf(difference)}`;
+const identityOf = ({ pairing, difference }: Confirmed) =>
+  `${pairing.id} ${difference.key} ${Object.values(repairedRows(difference)).join()}`;
+
+const rowCount = (planned: readonly Confirmed[], verb: (typeof verbs)[number]) =>
+  planned.reduce((sum, { difference }) => sum + repairedRows(difference)[verb], 0);
 
 function describePlan(planned: readonly Confirmed[]): string[] {
   return [...Map.groupBy(planned, ({ pairing }) => pairing.id)].flatMap(([id, rows]) => {
-    const counts = [...Map.groupBy(rows, ({ difference }) => verbs[kindOf(difference)])].map(([verb, some]) => `${verb} ${some.length}`);
+    const counts = verbs.filter((verb) => rowCount(rows, verb) > 0).map((verb) => `${verb} ${rowCount(rows, verb)}`);
     const shown = rows.slice(0, shownPerTableMax).map(({ table, difference }) => `  ${describeDifference(table, difference)}`);
-    return [`${id}: ${counts.toSorted().join(", ")}`, ...shown, ...(rows.length > shown.length ? ["  …"] : [])];
+    return [`${id}: ${counts.join(", ")}`, ...shown, ...(rows.length > shown.length ? ["  …"] : [])];
   });
 }
 

@@ -15,6 +15,13 @@ export interface RepairStatement {
   readonly isStrict: boolean;
 }
 
+/** Without a unique key to look rows up by, one difference may stand for many rows. */
+export function repairedRows({ source, target }: Difference): Readonly<Record<"delete" | "insert" | "overwrite", number>> {
+  const [wanted = 0, present = 0] = [source, target].map((rows) => rows.reduce((sum, { copies }) => sum + copies, 0));
+  const overwrite = Math.min(wanted, present);
+  return { delete: present - overwrite, insert: wanted - overwrite, overwrite };
+}
+
 /** Deletes come first: they free unique values that other rows need. */
 export function repairStatements(found: readonly { readonly table: ComparedTable; readonly difference: Difference }[]): RepairStatement[] {
   const all = found.flatMap(({ table, difference }) => statementsFor(table, difference));
