@@ -3,7 +3,7 @@ import { metaName, rowsIfThere } from "../live/servers.ts";
 import { bytesOf, textOf } from "../target/core/meta-tables.ts";
 import type { LogMark } from "./change-log.ts";
 import { type KeptRows, keptRowsOf } from "./core/kept-rows.ts";
-import { describeDifference } from "./core/rows.ts";
+import { describeDifference, splitTarget } from "./core/rows.ts";
 import type { LiveComparison } from "./live-comparison.ts";
 import type { Servers } from "./servers.ts";
 import { type RunningTask, settle } from "./task-comparison.ts";
@@ -33,7 +33,10 @@ export async function readKeptRows(task: RunningTask, servers: Servers, signal: 
 
 /** One for each table in which the comparison has confirmed such rows. */
 export function extraRows(live: LiveComparison, kept: KeptRows): ExtraRows[] {
-  const found = live.confirmed.filter(({ difference }) => difference.source.length === 0);
+  const found = live.confirmed.flatMap(({ pairing, table, difference }) => {
+    const { extra } = splitTarget(table, difference);
+    return extra.length === 0 ? [] : { pairing, table, difference: { key: difference.key, source: [], target: extra } };
+  });
   return [...Map.groupBy(found, ({ pairing }) => pairing)].flatMap(([pairing, [first]]) => {
     const reason = kept(pairing);
     if (reason === null || first === undefined) return [];

@@ -13,7 +13,7 @@ import { ChangeLog, isAtOrAfter, type LogMark, logEnd } from "./change-log.ts";
 import { ChangeReader, Changes } from "./core/changes.ts";
 import type { ComparedTable } from "./core/compared-table.ts";
 import { Ledger, type Look } from "./core/ledger.ts";
-import type { Difference, RowKey } from "./core/rows.ts";
+import { type Difference, type RowKey, splitTarget } from "./core/rows.ts";
 import type { SampleWindow } from "./core/sample-window.ts";
 import { hasHangingCommits } from "./hanging-commits.ts";
 import { RowComparer } from "./row-comparer.ts";
@@ -192,7 +192,7 @@ export class LiveComparison {
   async #scan(table: ComparedTable, ledger: Ledger, look: Look, signal: AbortSignal): Promise<void> {
     const { world, sample, rest } = this.#options;
     let startedMs = world.clock.monotonicMs();
-    const { differences, isComplete } = await this.#comparer.scan(table, signal, {
+    const { differences: found, isComplete } = await this.#comparer.scan(table, signal, {
       counts: (each) => this.#counts(table, ledger, each),
       sample,
       betweenRanges: async () => {
@@ -200,6 +200,7 @@ export class LiveComparison {
         startedMs = world.clock.monotonicMs();
       },
     });
+    const differences = found.map((each) => this.#withoutExtra(table, ledger, each));
     ledger.needsScan = !isComplete;
     if (isComplete) return ledger.recordScan(differences, look);
     // An incomplete scan may have kept only one side of a difference.
@@ -214,7 +215,9 @@ export class LiveComparison {
       if (batch.length === 0) continue;
       const seen = batch.some((key) => ledger.rows.get(key)?.round !== 0) ? new Set<RowKey>() : null;
       const found = await this.#comparer.lookUp(table, batch, seen, signal);
-      const differences = found.differences.filter((each) => this.#counts(table, ledger, each));
+      const differences = found.differences
+        .filter((each) => this.#counts(table, ledger, each))
+        .map((each) => this.#withoutExtra(table, ledger, each));
       // A collation can match more rows than were asked for, and different ones on each side.
       const asked = differences.filter(({ key }) => batch.includes(key));
       ledger.recordLookup(found.isComplete ? batch : [], asked, seen, look);
@@ -225,6 +228,11 @@ export class LiveComparison {
 
   #counts(table: ComparedTable, ledger: Ledger, { key, source }: Difference): boolean {
     return !(this.#options.sharesTarget || ledger.allowsExtraRows) || source.length > 0 || (table.isKeyExclusive && ledger.rows.has(key));
+  }
+
+  /** Rows that may stay can share a key that is not unique with one that differs, and a repair would delete them with it. */
+  #withoutExtra(table: ComparedTable, ledger: Ledger, difference: Difference): Difference {
+    return ledger.allowsExtraRows && !table.isKeyUnique ? { ...difference, target: splitTarget(table, difference).changed } : difference;
   }
 
   async #replan(signal: AbortSignal): Promise<void> {

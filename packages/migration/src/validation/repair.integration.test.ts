@@ -84,6 +84,32 @@ describe("rows that only the target has", () => {
     expect(await ids()).toBe("1,2");
   });
 
+  test.each([
+    ["DOUBLE PRIMARY KEY", "DOUBLE PRIMARY KEY"],
+    ["INT PRIMARY KEY", "VARCHAR(9) PRIMARY KEY"],
+    ["TEXT", "TEXT"],
+  ])("stay while others are repaired, although no row is found by a %s that the target has as %s", async (own, there) => {
+    const prepared = `CREATE TABLE t (id ${there}, v INT)`;
+    const copied = `CREATE TABLE t (id ${own}, v INT); INSERT t VALUES (1, 0), (2, 0), (3, 0)`;
+    const config = { ...(await prepare(source, target, { prepared, copied, logged: "DO 0" })), ...ignoring("t", "truncate table") };
+    await target.sql("UPDATE d.t SET id = 7 WHERE id = 2; INSERT d.t VALUES (8, 0)");
+    const hasKey = own !== "TEXT";
+    if (hasKey) await target.sql("UPDATE d.t SET v = 1 WHERE id = 3");
+    await using task = runningTask(config);
+    await synced(task.running, config);
+    const repairWith = async (deleteExtra: boolean) => {
+      const { plan } = await repair(task, { allRows: true, deleteExtra, apply: "" }, never);
+      return await repair(task, { allRows: true, deleteExtra, apply: plan }, never);
+    };
+
+    const { lines, remaining } = await repairWith(false);
+    expect(lines[0]).toBe(`\`d\`.\`t\`: insert 1${hasKey ? ", overwrite 1" : ""}`);
+    expect(remaining).toEqual([expect.stringMatching(/only in the target.*--delete-extra/)]);
+    expect(await ids()).toBe("1,2,3,7,8");
+    expect(await repairWith(true)).toMatchObject({ repaired: 2, remaining: [] });
+    expect(await ids()).toBe("1,2,3");
+  });
+
   test("are counted one by one, as are missing ones, if no key tells them apart", async () => {
     const copied = "CREATE TABLE t (id INT); INSERT t VALUES (1), (1), (1)";
     const config = await prepare(source, target, { copied, logged: "DO 0" });

@@ -128,11 +128,11 @@ async function write({ world }: RunningTask, servers: Servers, live: LiveCompari
   await target.execute("COMMIT", signal);
 }
 
-const identityOf = ({ pairing, difference }: Confirmed) =>
-  `${pairing.id} ${difference.key} ${Object.values(repairedRows(difference)).join()}`;
+const identityOf = ({ pairing, table, difference }: Confirmed) =>
+  `${pairing.id} ${difference.key} ${Object.values(repairedRows(table, difference)).join()}`;
 
 const rowCount = (planned: readonly Confirmed[], verb: (typeof verbs)[number]) =>
-  planned.reduce((sum, { difference }) => sum + repairedRows(difference)[verb], 0);
+  planned.reduce((sum, { table, difference }) => sum + repairedRows(table, difference)[verb], 0);
 
 function describePlan(planned: readonly Confirmed[]): string[] {
   return [...Map.groupBy(planned, ({ pairing }) => pairing.id)].flatMap(([id, rows]) => {

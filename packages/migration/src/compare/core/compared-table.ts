@@ -57,6 +57,8 @@ export interface ComparedTable {
   /** The columns that rows are found by. Several rows may share their values; with no columns, all rows do. */
   readonly key: readonly number[];
   readonly isKeyUnique: boolean;
+  /** Rows that agree in these columns are states of one row: the source's unique key, even if no row can be found by it, or else all. */
+  readonly identity: readonly number[];
   /** A row of the target with a source's key is that source's. False if merged tables may repeat each other's keys. */
   readonly isKeyExclusive: boolean;
   readonly isKeyIndexed: boolean;
@@ -151,6 +153,7 @@ function planColumns(sourceFacts: readonly TableFacts[], targetFacts: TableFacts
     typedJson,
     key,
     isKeyUnique,
+    identity: isSequence ? [] : (unique ?? [...names.keys()]),
     isKeyExclusive: isKeyUnique && (isUniqueInTarget || sourceFacts.some(({ extracted }) => extracted.length > 0)),
     isKeyIndexed: unique !== null && sides.every((side) => indexesOf(side).some(({ parts }) => key.includes(parts[0] ?? -1))),
     order: (unique ?? []).slice(0, unsorted < 0 ? undefined : unsorted),

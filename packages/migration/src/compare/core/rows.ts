@@ -50,6 +50,16 @@ export function rowKey(table: ComparedTable, row: TextRow): RowKey {
   return JSON.stringify(table.key.map((at) => normalized(table, at, row[at] ?? null)));
 }
 
+const identityOf = (table: ComparedTable, { row }: CountedRow) =>
+  JSON.stringify(table.identity.map((at) => normalized(table, at, row[at] ?? null)));
+
+/** Of the rows that share a key which is not unique, the target's may be other states of the sources' rows, or rows of its own. */
+export function splitTarget(table: ComparedTable, { source, target }: Difference): Readonly<Record<"changed" | "extra", CountedRow[]>> {
+  const known = new Set(source.map((each) => identityOf(table, each)));
+  const isChanged = (each: CountedRow) => known.has(identityOf(table, each));
+  return { changed: target.filter(isChanged), extra: target.filter((each) => !isChanged(each)) };
+}
+
 /** `values` are those of the key's columns alone. */
 export function keyFrom(table: ComparedTable, values: TextRow): RowKey {
   return JSON.stringify(table.key.map((at, part) => normalized(table, at, values[part] ?? null)));
@@ -70,11 +80,14 @@ export function readableRow(table: ComparedTable, row: TextRow | undefined): (st
 /** One line, such as `id="7": different: price is "2.50" in the source and "2.00" in the target`. */
 export function describeDifference(table: ComparedTable, difference: Difference): string {
   const [source] = difference.source;
-  const [target] = difference.target;
+  // Without a unique key, any row of the target may be the changed one.
+  const hasIdentity = source !== undefined && table.identity.length < table.columns.length;
+  const target = difference.target.find((each) => !hasIdentity || identityOf(table, each) === identityOf(table, source));
+  const kind = kindOf({ ...difference, target: target === undefined ? [] : [target] });
   const { row, copies } = (source ?? target) as CountedRow;
   const shown = (of: TextRow, at: number) => JSON.stringify(readable(table.columns[at] as ComparedColumn, of[at] ?? null, shownLengthMax));
   const naming = table.isKeyUnique ? table.key : [...table.columns.keys()];
-  const head = `${naming.map((at) => `${table.columns[at]?.name}=${shown(row, at)}`).join(", ")}: ${kindOf(difference)}`;
+  const head = `${naming.map((at) => `${table.columns[at]?.name}=${shown(row, at)}`).join(", ")}: ${kind}`;
   if (source === undefined || target === undefined) return copies === 1 ? head : `${head} (${copies} copies)`;
   // A repair of the other columns may correct the generated ones too.
   const note = isOnlyComputed(table, difference) ? ", which computes it, so a repair cannot set it" : "";

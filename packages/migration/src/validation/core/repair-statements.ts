@@ -2,7 +2,7 @@
 import { type ByteString, exactJsonSql, hasJsonMarks, markJson, quoteByteString } from "@skein/mysql";
 import type { ComparedTable } from "../../compare/core/compared-table.ts";
 import { hasKey } from "../../compare/core/conditions.ts";
-import type { Difference, RowKey, TextRow } from "../../compare/core/rows.ts";
+import { type CountedRow, type Difference, type RowKey, splitTarget, type TextRow } from "../../compare/core/rows.ts";
 import { tableKind } from "../../copy/core/row-rules.ts";
 import { takesSameValues } from "../../target/core/strictness.ts";
 
@@ -16,9 +16,10 @@ export interface RepairStatement {
 }
 
 /** Without a unique key to look rows up by, one difference may stand for many rows. */
-export function repairedRows({ source, target }: Difference): Readonly<Record<"delete" | "insert" | "overwrite", number>> {
-  const [wanted = 0, present = 0] = [source, target].map((rows) => rows.reduce((sum, { copies }) => sum + copies, 0));
-  const overwrite = Math.min(wanted, present);
+export function repairedRows(table: ComparedTable, difference: Difference): Readonly<Record<"delete" | "insert" | "overwrite", number>> {
+  const count = (rows: readonly CountedRow[]) => rows.reduce((sum, { copies }) => sum + copies, 0);
+  const [wanted, present] = [count(difference.source), count(difference.target)];
+  const overwrite = Math.min(wanted, count(splitTarget(table, difference).changed));
   return { delete: present - overwrite, insert: wanted - overwrite, overwrite };
 }
 
