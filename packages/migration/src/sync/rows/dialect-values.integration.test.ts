@@ -217,3 +217,9 @@ test.each([
   await check(mariadb10, mysql8, { prepared, copied: `${copied}; ${refused}`, logged: "DO 0", stopsWith: 36104 });
   await expect(dumpAndLoad(mariadb10, mysql8, `${copied}; ${refused}`, prepared)).rejects.toMatchObject({ code: 36104 });
 });
+
+test("members of a binary ENUM that are not UTF-8 are replicated between versions of MySQL", () =>
+  check(mysql8, mysql9, {
+    copied: "CREATE TABLE t (id INT PRIMARY KEY, e ENUM('a', x'ff') CHARSET binary)",
+    logged: "INSERT t VALUES (1, 2), (2, 1)",
+  }));

@@ -575,6 +575,16 @@ function decompressedColumn(bytes: Buffer, tools: BinlogTools): ByteString {
   return plain.toString("latin1");
 }
 
+/** The log's come first, since they date from the same time as the row. Only a definition names bytes that are no text. */
+function membersOf({ members, collation }: MappedColumn, definition: ColumnDefinition | undefined): ByteString[] | null {
+  const charset = collation === null ? null : charsetOfCollation(collation);
+  const defined = definition?.type.members?.map(utf8ByteString) ?? null;
+  if (members === null) return defined;
+  const logged = members.map((bytes) => decodeText(bytes, charset));
+  const isLossy = charset === "binary" && logged.some((member) => member.includes("\ufffd"));
+  return isLossy && logged.length === defined?.length ? defined : logged.map(utf8ByteString);
+}
+
 function compileColumn(column: MappedColumn, definition: ColumnDefinition | undefined): CompiledColumn {
   const isGenerated = definition?.generated !== undefined;
   const unsigned = definition?.type.unsigned ?? column.unsigned ?? false;
@@ -638,13 +648,7 @@ function compileColumn(column: MappedColumn, definition: ColumnDefinition | unde
     case columnType.enum:
     case columnType.set: {
       if (meta === 0 || meta > 8) throw new MalformedBinlogError(`an enumeration of ${meta} bytes`);
-      const members =
-        // Prefer the log's metadata, which dates from the same time as the row.
-        column.members?.map((bytes) =>
-          utf8ByteString(decodeText(bytes, column.collation === null ? null : charsetOfCollation(column.collation))),
-        ) ??
-        definition?.type.members?.map(utf8ByteString) ??
-        null;
+      const members = membersOf(column, definition);
       // Members that differ only in trailing spaces may be reported as equal, so use their numbers.
       const areDistinct = members === null || new Set(members).size === members.length;
       return make(column.type === columnType.enum ? step.enum : step.set, 0, meta, areDistinct ? members : null);
