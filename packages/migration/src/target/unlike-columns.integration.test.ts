@@ -32,7 +32,7 @@ const valuesByType: Readonly<Record<string, readonly string[]>> = {
 };
 
 const targetTypes = `TINYINT|BIGINT|DECIMAL(20,2)|FLOAT|DOUBLE|BIT(64)|YEAR|DATE|DATETIME|TIMESTAMP NULL|TIME
-CHAR(2)|VARCHAR(5)|TEXT|BINARY(4)|VARBINARY(30)|ENUM('a','b','s','e','2')|SET('a','b','e')`.split(/[|\n]/);
+CHAR(2)|VARCHAR(5)|TEXT|TEXT CHARSET utf16|BINARY(4)|VARBINARY(30)|ENUM('a','b','s','e','2')|SET('a','b','e')`.split(/[|\n]/);
 
 const options = "CHARSET utf8mb4 COLLATE utf8mb4_general_ci";
 const tableOf = (types: readonly string[]) =>
@@ -88,9 +88,12 @@ describe.each(["other", "mysql"] as const)("into %s", (name) => {
     const ways = {
       copied: () => prepare(source, target, { prepared, copied: `${created}; ${filled}`, logged: "DO 0" }),
       replicated: () => prepare(source, target, { prepared, copied: created, logged: filled }).then(catchUp),
-      loaded: () => dumpAndLoad(source, target, `${created}; ${filled}`, prepared),
+      // A load converts no charset.
+      loaded: () => dumpAndLoad(source, target, `${created}; ${filled}`, prepared.replace(" CHARSET utf16", "")),
     };
-    const select = targetTypes.map((type, at) => `CAST(c${at}${/^(?:BIT|FLOAT)/.test(type) ? " + 0" : ""} AS CHAR) AS c${at}`);
+    const select = targetTypes.map(
+      (type, at) => `CAST(c${at}${/^(?:BIT|FLOAT)/.test(type) ? " + 0" : ""} AS CHAR CHARSET utf8mb4) AS c${at}`,
+    );
     for (const [way, migrate] of Object.entries(ways)) {
       if (way === "loaded" && own.startsWith("BIT")) {
         await expect(migrate()).rejects.toThrow(/code=36104.*`d`.`t`/s);
@@ -115,7 +118,7 @@ describe.each(["other", "mysql"] as const)("into %s", (name) => {
 });
 
 describe.each(["other", "mysql"] as const)("in %s", (name) => {
-  const types = ["BIGINT", "BIGINT(21) ZEROFILL", "DECIMAL(22,2)", "BIT(64)", "VARCHAR(30)", "CHAR(30)", "VARBINARY(30)"];
+  const types = ["BIGINT", "BIGINT(21) ZEROFILL", "DECIMAL(22,2)", "BIT(64)", "VARCHAR(30)", "CHAR(30) CHARSET utf16", "VARBINARY(30)"];
   // As doubles, they are all one number.
   const keyOf = (id: number) => `123456789012345678${id}`;
 
@@ -123,6 +126,7 @@ describe.each(["other", "mysql"] as const)("in %s", (name) => {
     const [source, target] = [servers.mariadb, servers[name]];
     const tables = types
       .filter((there) => there !== own && (!there.startsWith("BIT") || isNumeric(own)))
+      .filter((there) => !own.includes("utf16") || !there.includes("BINARY"))
       .flatMap((there) => ["PRIMARY KEY", ""].map((key) => ({ there, key })))
       .filter(({ there }) => changesValue(columnOf(own), columnOf(there))?.(keyOf(1)) !== true);
     const each = (sql: (table: string, there: string, key: string) => string) =>
@@ -155,12 +159,11 @@ describe.each(["other", "mysql"] as const)("in %s", (name) => {
   });
 });
 
-test("a load stops at leading zeros that text would lose", () =>
+test.each([
+  ["INT(5) ZEROFILL", "1234", "CHAR(5)", "01234"],
+  ["DATE", "'2024-01-02'", "TEXT CHARSET utf16", "date to utf16"],
+])("a load stops at a %s such as %s, which a %s would change", (own, value, there, said) =>
   expect(
-    dumpAndLoad(
-      servers.mariadb,
-      servers.other,
-      "CREATE TABLE t (zip INT(5) ZEROFILL); INSERT t VALUES (1234)",
-      "CREATE TABLE t (zip CHAR(5))",
-    ),
-  ).rejects.toThrow(/code=36104.*01234/s));
+    dumpAndLoad(servers.mariadb, servers.other, `CREATE TABLE t (v ${own}); INSERT t VALUES (${value})`, `CREATE TABLE t (v ${there})`),
+  ).rejects.toThrow(new RegExp(`code=36104.*${said}`, "s")),
+);

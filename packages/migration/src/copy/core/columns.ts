@@ -27,6 +27,7 @@ import {
   type TableDefinition,
   typeFacts,
 } from "@skein/mysql";
+import { isWideText } from "../../target/core/converted-values.ts";
 import { hasOwnForm } from "../../target/core/definition-differences.ts";
 import { againstDriftSql, mayDrift } from "../../target/core/drifting-doubles.ts";
 import { bytesOf } from "../../target/core/meta-tables.ts";
@@ -172,6 +173,7 @@ function needsNumbers({ type }: ColumnDefinition, target: ColumnDefinition | und
 
 function encodedColumn({ type }: ColumnDefinition, target: ColumnDefinition, isJsonExact: boolean): EncodedColumn {
   const { family, textForm } = typeFacts[type.name];
+  if (/^(?:integer|decimal|float|temporal)$/.test(family) && isWideText(target.type)) return { kind: "quoted", introducer: "_ascii" };
   switch (family) {
     case "integer":
     case "decimal":

@@ -125,7 +125,7 @@ function keyLiteral(own: ColumnDefinition, { type: there }: ColumnDefinition, va
   const isExact = ({ name }: ColumnType) => isIntegerType(name) || name === "decimal";
   if (isExact(there) && /^-?\d+(?:\.\d+)?$/.test(value)) return value;
   const isNumber = isExact(own.type) || own.type.name === "bit";
-  return isNumber && isTextOrBytesType(there.name) ? quoteByteString(value) : boundLiteral(own, value);
+  return isNumber && isTextOrBytesType(there.name) ? `_ascii${quoteByteString(value)}` : boundLiteral(own, value);
 }
 
 /** The rows' values of each unique key of the target. Keys that the target computes are left to its refusal. */

@@ -13,7 +13,7 @@ import {
 } from "@skein/mysql";
 import { dmErrors } from "../../errors.ts";
 import { hasLongTimestamps } from "../../sync/ddl/server-defaults.ts";
-import { becomesOther, changesValue, hasHiddenDigits, replacesNull, shownValue } from "../../target/core/converted-values.ts";
+import { becomesOther, changesValue, hasHiddenDigits, isWideText, replacesNull, shownValue } from "../../target/core/converted-values.ts";
 import { textOf } from "../../target/core/meta-tables.ts";
 import { shortTimestampMax, valuesNotHeld } from "../../target/core/strictness.ts";
 import { stringForm } from "../../target/core/string-forms.ts";
@@ -167,10 +167,11 @@ function zerofillChecks({ type: own }: ColumnDefinition, { name, type: there }: 
 /** A dump does not say which charset its text has, so the target would take the bytes for text in its own. */
 function charsetChecks({ type: own }: ColumnDefinition, { name, type: there }: ColumnDefinition, table: string): ValueCheck[] {
   const { family } = typeFacts[own.name];
-  const charsets = [own.charset ?? "binary", there.charset ?? "binary"].map(encodingOf);
-  if ((family !== "text" && family !== "members") || charsets[0] === charsets[1] || charsets.includes("binary")) return [];
+  const isQuoted = (family === "temporal" || family === "float") && isWideText(there);
+  const charsets = [isQuoted ? "ascii" : (own.charset ?? "binary"), there.charset ?? "binary"].map(encodingOf);
+  if ((family !== "text" && family !== "members" && !isQuoted) || charsets[0] === charsets[1] || charsets.includes("binary")) return [];
   const differing = charsets.some((charset) => /^(?:ucs2|utf16|utf32)/.test(charset)) ? /[^]/ : /[\x80-\xff]/;
   const errorOf = () =>
-    dmErrors.valueChanged([name, "in a dump file", `${table}: a load does not convert ${own.charset} to ${there.charset}`]);
+    dmErrors.valueChanged([name, "in a dump file", `${table}: a load does not convert ${own.charset ?? own.name} to ${there.charset}`]);
   return [valueCheck(differing, (value) => differing.test(value ?? ""), errorOf)];
 }

@@ -69,6 +69,7 @@ test.each([
   ["VARBINARY(9)", "ENUM('a','b')", "a", "2"],
   ["VARCHAR(9)", "SET('a','b')", "a", "a,a"],
   ["ENUM('ß','x')", "ENUM('s','x')", "x", "\xc3\x9f"],
+  ["ENUM('😀','x')", "ENUM('?')", "\xf0\x9f\x98\x80", "x"],
   ["BIT(8)", "ENUM('1','b')", 1, 2],
   ["INT", "BINARY(2)", 12, 1],
   ["BIGINT", "DATE", 20_240_105, 20_240_105_103_000],

@@ -3,12 +3,14 @@ import {
   type ColumnDefinition,
   type ColumnType,
   decodeText,
+  isBytesType,
   isIntegerType,
   isSizedType,
   type TypeName,
   typeFacts,
   type Value,
 } from "@skein/mysql";
+import { withEmojiLost } from "./emoji.ts";
 import { takesText } from "./type-room.ts";
 
 const characterBytesMax = 4;
@@ -16,6 +18,9 @@ const wideSpaces: Readonly<Record<string, string>> = { ucs2: "\0 ", utf16: "\0 "
 
 /** The bytes of a space in a column of this type. */
 export const spaceOf = ({ charset }: ColumnType): string => wideSpaces[charset ?? ""] ?? " ";
+
+/** Whether even digits take several bytes in it, so that a literal for it must name its charset. */
+export const isWideText = (type: ColumnType): boolean => spaceOf(type).length > 1;
 
 /**
  * Whether the target's column would convert a value, or drop a part of a number, of a time or of a text's white space: servers do that
@@ -31,7 +36,7 @@ function losesPart(own: ColumnType, there: ColumnType): ((value: Value) => boole
   const family = typeFacts[there.name].family;
   if (family === "float") return roundsAsFloat(own, there);
   if (typeFacts[own.name].family === "text" && isIntegerType(there.name))
-    return (value) => value !== null && !plainInteger.test(String(value));
+    return (value) => value !== null && !plainInteger.test(isWideText(own) ? textOf(String(value), own) : String(value));
   if (cutsWhiteSpace(own, there)) return (value) => endsInExcessSpace(String(value ?? ""), own, there);
   if (own.name === "decimal" && (family === "decimal" || family === "integer")) return fractionBeyond(own, there);
   if (typeFacts[own.name].family === "float" && family === "integer") return (value) => value !== null && !Number.isInteger(Number(value));
@@ -123,7 +128,8 @@ function becomesString(own: ColumnType, there: ColumnType): ((value: string) => 
   if (to.family !== "text") return null;
   const dropsPadding = (value: string) => to.padding === "spaces" && from.padding !== "spaces" && value.endsWith(spaceOf(own));
   if (from.family === "text") return to.padding === "spaces" ? dropsPadding : losesWhiteSpace(own, there);
-  // Bytes are taken for text in the target's charset.
+  // Bytes are taken for text in the target's charset, which in UTF-16 is not what their readers saw.
+  if (isBytesType(own.name) && isWideText(there)) return () => true;
   const asText = { name: "longtext", charset: from.family === "json" ? "utf8mb4" : (own.charset ?? there.charset ?? null) } as const;
   if (to.bytesMax !== undefined) return losesWhiteSpace(asText, there);
   return (value) => dropsPadding(value) || endsInExcessSpace(value, asText, there);
@@ -146,7 +152,8 @@ function becomesMember(own: ColumnType, { name, members = [], charset }: ColumnT
  * column's charset, and replication in UTF-8.
  */
 function namesOtherMember(own: ColumnType, { members = [] }: ColumnType): ((value: string) => boolean) | null {
-  const lacking = new Set((own.members ?? []).filter((member) => member !== "" && !member.includes("?") && !members.includes(member)));
+  const mayBeThere = (member: string) => member.includes("?") || members.includes(member) || members.includes(withEmojiLost(member));
+  const lacking = new Set((own.members ?? []).filter((member) => member !== "" && !mayBeThere(member)));
   const isNamed = (text: string) => (own.name === "set" ? text.split(",") : [text]).some((member) => lacking.has(member));
   return lacking.size === 0 ? null : (value) => isNamed(textOf(value, own)) || isNamed(textOf(value, { ...own, charset: "utf8mb4" }));
 }

@@ -15,7 +15,7 @@ import {
   withoutJsonMarks,
 } from "@skein/mysql";
 import { dmErrors } from "../../../errors.ts";
-import { changesValue, replacesNull, shownValue } from "../../../target/core/converted-values.ts";
+import { changesValue, isWideText, replacesNull, shownValue } from "../../../target/core/converted-values.ts";
 import { againstDrift, mayDrift } from "../../../target/core/drifting-doubles.ts";
 import { memberText } from "../../../target/core/member-text.ts";
 import { bytesOf } from "../../../target/core/meta-tables.ts";
@@ -138,7 +138,7 @@ export function planColumn(
     // Servers compare a SET as a signed number.
     if (numberOf !== null && source.type.members?.includes("") === true) return String(BigInt.asIntN(64, BigInt(numberOf(value))));
     // Servers compare a number and a text as doubles, which takes long ids for equal.
-    if (isNumber && isStoredAsString) return quoteByteString(String(value));
+    if (isStoredAsString && (isNumber || family === "temporal")) return `_ascii${quoteByteString(String(value))}`;
     if (typeof value === "string")
       return (isNumber || isStoredAsNumber) && digits.test(value) ? value : compareWith + quoteByteString(value);
     return String(isFloat32 ? Math.fround(Number(value)) : value);
@@ -307,6 +307,7 @@ function refuseMalformed(column: string, value: Value): void {
 /** The charset that a literal must name, so that the target stores the same characters; empty when its bytes are right as they are. */
 function introducerOf(source: ColumnDefinition, target: ColumnDefinition | undefined): ByteString {
   if (source.type.name === "json" || typeFacts[source.type.name].family === "members" || target?.type.name === "json") return "_utf8mb4";
+  if (typeFacts[source.type.name].family === "temporal" && target !== undefined && isWideText(target.type)) return "_ascii";
   if (typeFacts[source.type.name].family !== "text") return "";
   const from = source.type.charset ?? null;
   // A UUID or INET column takes a binary string for its stored form.
