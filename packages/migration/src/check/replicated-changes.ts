@@ -53,11 +53,7 @@ async function mysqlRole(source: Connection, signal: AbortSignal): Promise<Role>
 
 /** One for each primary that the server is set up to replicate from. */
 export async function mysqlChannels(server: Pick<Connection, "query">, signal: AbortSignal) {
-  const { columns, rows } = await server.query("SHOW REPLICA STATUS", signal).catch((error: unknown) => {
-    // Its name before 8.0.22.
-    if (refusalIn(error)?.errno === 1064) return server.query("SHOW SLAVE STATUS", signal);
-    throw error;
-  });
+  const { columns, rows } = await mysqlReplicaStatus(server, signal);
   const [running = -1, uuid = -1] = ["_SQL_Running", "_UUID"].map((end) => columns.findIndex(({ name }) => name.endsWith(end)));
   return rows.map((row) => ({ isApplying: row[running] === "Yes", primaryUuid: row[uuid] }));
 }
@@ -70,4 +66,28 @@ export async function visibleRole(connection: Connection, signal: AbortSignal): 
     if (error instanceof MysqlServerError) return "primary";
     throw error;
   }
+}
+
+/** Whether a replica may still log changes that its primary has committed already. True if the account may not ask how far it is. */
+export async function mayLag(server: Connection, signal: AbortSignal): Promise<boolean> {
+  if ((await visibleRole(server, signal)) !== "receiving") return false;
+  try {
+    const status = server.flavor === "mariadb" ? server.query("SHOW ALL SLAVES STATUS", signal) : mysqlReplicaStatus(server, signal);
+    const { columns, rows } = await status;
+    const [running = -1, behind = -1] = [/_SQL_Running$/, /^Seconds_Behind_/].map((pattern) =>
+      columns.findIndex(({ name }) => pattern.test(name)),
+    );
+    return rows.some((row) => row[running] === "Yes" && row[behind] !== "0");
+  } catch (error) {
+    if (error instanceof MysqlServerError) return true;
+    throw error;
+  }
+}
+
+function mysqlReplicaStatus(server: Pick<Connection, "query">, signal: AbortSignal) {
+  return server.query("SHOW REPLICA STATUS", signal).catch((error: unknown) => {
+    // Its name before 8.0.22.
+    if (refusalIn(error)?.errno === 1064) return server.query("SHOW SLAVE STATUS", signal);
+    throw error;
+  });
 }

@@ -1,8 +1,9 @@
-import { startMariadb } from "@skein/servers";
+import { startMariadb, startMysql } from "@skein/servers";
 import { expect, test } from "vitest";
 import { createCopyUnit } from "../copy/copy-unit.ts";
 import { catchUp, prepare } from "../sync/testing/history.ts";
 import { never, world } from "../sync/testing/running-unit.ts";
+import { follow } from "../testing/follow.ts";
 import { plainStart, testSubtask } from "../testing/subtask.ts";
 import { openUnit } from "../worker/open-unit.ts";
 
@@ -69,4 +70,22 @@ test("an end before the copy's rows is refused, but not by the file positions of
   await source.sql("INSERT c.t VALUES (2)");
   await runUntil(await end(), "all");
   expect(await target.sql("SELECT id FROM c.t")).toEqual([{ id: "1" }, { id: "2" }]);
+});
+
+test.each([
+  ["MariaDB", startMariadb, "MASTER TO MASTER_DELAY"],
+  ["MySQL", startMysql, "REPLICATION SOURCE TO SOURCE_DELAY"],
+])("a time is no end while a replica of %s has yet to apply what came before it", async (_, startServer, delay) => {
+  await using primary = await startServer(world, { settings: { "server-id": "77" } });
+  await using source = await startServer(world, { settings: { "log-slave-updates": "ON" } });
+  await using target = await startMariadb(world);
+  await follow(source, primary);
+  const config = await prepare(source, target, { copied: "CREATE TABLE t (id INT PRIMARY KEY)", logged: "DO 0" });
+  await source.sql(`STOP REPLICA; CHANGE ${delay} = 5; START REPLICA`);
+  await primary.sql("SET sql_log_bin = 0; CREATE TABLE d.t (id INT PRIMARY KEY); SET sql_log_bin = 1; INSERT d.t VALUES (1)");
+  const [time] = await primary.sql("SELECT NOW() + INTERVAL 2 SECOND AS soon");
+
+  await using unit = await openUnit("sync", { ...context, config: { ...config, until: String(time?.["soon"]) } });
+  await unit.run(never);
+  expect(await target.sql("SELECT id FROM d.t")).toEqual([{ id: "1" }]);
 });

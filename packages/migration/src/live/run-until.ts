@@ -1,5 +1,6 @@
 /** Replicates up to `--until`. It returns only if the target is exactly there; a target that is further is an error. */
 import { type Connection, currentPosition, formatPosition, openBinlogStream, type Position } from "@skein/mysql";
+import { mayLag } from "../check/replicated-changes.ts";
 import { endpointOf } from "../endpoint.ts";
 import { dmErrors } from "../errors.ts";
 import { LogOrder } from "../sync/log/core/log-order.ts";
@@ -45,10 +46,10 @@ async function runUntilTime(options: ReplicationOptions, runner: UnitRunner, tex
   const unit = await options.openMain({
     gate: createGate(throttle, (_, next) => (hasMetLater = next !== null && loggedSeconds(next) >= seconds)),
   });
-  // An idle source sends no later transaction.
+  // An idle source sends no later transaction, but a replica that lags may yet log earlier ones.
   const isIdleAtEnd = async (own: AbortSignal) => {
     await world.clock.sleep(1000, own);
-    if ((await sourceSeconds(source, signal)) < seconds) return false;
+    if ((await sourceSeconds(source, signal)) < seconds || (await mayLag(source, signal))) return false;
     const end = await currentPosition(source, signal);
     return unit.applied !== null && order.reaches(unit.applied, end);
   };
