@@ -230,9 +230,10 @@ export class LiveComparison {
     return !(this.#options.sharesTarget || ledger.allowsExtraRows) || source.length > 0 || (table.isKeyExclusive && ledger.rows.has(key));
   }
 
-  /** Rows that may stay can share a key that is not unique with one that differs, and a repair would delete them with it. */
+  /** Rows that may stay can share their key with one that differs, and a repair would delete them with it. */
   #withoutExtra(table: ComparedTable, ledger: Ledger, difference: Difference): Difference {
-    return ledger.allowsExtraRows && !table.isKeyUnique ? { ...difference, target: splitTarget(table, difference).changed } : difference;
+    if (!ledger.allowsExtraRows || difference.source.length === 0) return difference;
+    return { ...difference, target: splitTarget(table, difference).changed };
   }
 
   async #replan(signal: AbortSignal): Promise<void> {

@@ -110,6 +110,32 @@ describe("rows that only the target has", () => {
     expect(await ids()).toBe("1,2,3");
   });
 
+  test("stay if the target's wider key lets them share the source's key with a missing row", async () => {
+    const prepared = "CREATE TABLE t (id INT, year INT, v INT, PRIMARY KEY (id, year))";
+    const copied = "CREATE TABLE t (id INT PRIMARY KEY, year INT NOT NULL, v INT); INSERT t VALUES (1, 2022, 0)";
+    const config = { ...(await prepare(source, target, { prepared, copied, logged: "DO 0" })), ...ignoring("t", "truncate table") };
+    await target.sql("UPDATE d.t SET year = 2020; INSERT d.t VALUES (1, 2021, 0)");
+    await using task = runningTask(config);
+    await synced(task.running, config);
+
+    const { plan } = await repair(task, { allRows: true, apply: "" }, never);
+    expect(await repair(task, { allRows: true, apply: plan }, never)).toMatchObject({ repaired: 1 });
+    expect(await target.sql("SELECT GROUP_CONCAT(year ORDER BY year) years FROM d.t")).toEqual([{ years: "2020,2021,2022" }]);
+  });
+
+  test("lend no values to others: each repaired row keeps its own in a column that only the target has", async () => {
+    const prepared = "CREATE TABLE t (id DOUBLE PRIMARY KEY, v INT, note INT)";
+    const copied = "CREATE TABLE t (id DOUBLE PRIMARY KEY, v INT); INSERT t VALUES (1, 0), (2, 0), (3, 0)";
+    const config = await prepare(source, target, { prepared, copied, logged: "DO 0" });
+    await target.sql("UPDATE d.t SET note = id, v = 9, id = IF(id = 3, 7, id)");
+    await using task = runningTask(config);
+    await synced(task.running, config);
+
+    const { plan } = await repair(task, { allRows: true, apply: "" }, never);
+    expect(await repair(task, { allRows: true, apply: plan }, never)).toMatchObject({ remaining: [] });
+    expect((await target.sql("SELECT note FROM d.t ORDER BY id")).map(({ note }) => note)).toEqual(["1", "2", null]);
+  });
+
   test("are counted one by one, as are missing ones, if no key tells them apart", async () => {
     const copied = "CREATE TABLE t (id INT); INSERT t VALUES (1), (1), (1)";
     const config = await prepare(source, target, { copied, logged: "DO 0" });

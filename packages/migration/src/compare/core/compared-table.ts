@@ -57,7 +57,7 @@ export interface ComparedTable {
   /** The columns that rows are found by. Several rows may share their values; with no columns, all rows do. */
   readonly key: readonly number[];
   readonly isKeyUnique: boolean;
-  /** Rows that agree in these columns are states of one row: the source's unique key, even if no row can be found by it, or else all. */
+  /** Rows that agree in these columns are states of one row: the unique keys of both sides, even if no row can be found by them. */
   readonly identity: readonly number[];
   /** A row of the target with a source's key is that source's. False if merged tables may repeat each other's keys. */
   readonly isKeyExclusive: boolean;
@@ -153,7 +153,7 @@ function planColumns(sourceFacts: readonly TableFacts[], targetFacts: TableFacts
     typedJson,
     key,
     isKeyUnique,
-    identity: isSequence ? [] : (unique ?? [...names.keys()]),
+    identity: isSequence ? [] : (sharedIdentity(unique, target) ?? [...names.keys()]),
     isKeyExclusive: isKeyUnique && (isUniqueInTarget || sourceFacts.some(({ extracted }) => extracted.length > 0)),
     isKeyIndexed: unique !== null && sides.every((side) => indexesOf(side).some(({ parts }) => key.includes(parts[0] ?? -1))),
     order: (unique ?? []).slice(0, unsorted < 0 ? undefined : unsorted),
@@ -162,6 +162,14 @@ function planColumns(sourceFacts: readonly TableFacts[], targetFacts: TableFacts
       .filter((column) => isWritten(column) && !names.includes(column.name.toLowerCase()))
       .map(({ name }) => name),
   };
+}
+
+/** A target with a wider key may keep several rows for one key of a source. Null if a side has no key among the compared columns. */
+function sharedIdentity(unique: readonly number[] | null, target: Side): number[] | null {
+  if (unique === null) return null;
+  const keys = indexesOf(target).filter(({ kind, parts }) => kind !== "index" && !parts.includes(-1));
+  const key = keys.find(({ parts }) => parts.every((at) => unique.includes(at))) ?? keys[0];
+  return key === undefined ? null : [...new Set([...unique, ...key.parts])];
 }
 
 function isShortAndLogged({ generated, type }: ColumnDefinition): boolean {

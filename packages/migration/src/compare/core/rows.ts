@@ -50,10 +50,10 @@ export function rowKey(table: ComparedTable, row: TextRow): RowKey {
   return JSON.stringify(table.key.map((at) => normalized(table, at, row[at] ?? null)));
 }
 
-const identityOf = (table: ComparedTable, { row }: CountedRow) =>
+export const identityOf = (table: ComparedTable, { row }: CountedRow) =>
   JSON.stringify(table.identity.map((at) => normalized(table, at, row[at] ?? null)));
 
-/** Of the rows that share a key which is not unique, the target's may be other states of the sources' rows, or rows of its own. */
+/** Of the rows that share a key, the target's may be other states of the sources' rows, or rows of its own. */
 export function splitTarget(table: ComparedTable, { source, target }: Difference): Readonly<Record<"changed" | "extra", CountedRow[]>> {
   const known = new Set(source.map((each) => identityOf(table, each)));
   const isChanged = (each: CountedRow) => known.has(identityOf(table, each));

@@ -2,7 +2,15 @@
 import { type ByteString, exactJsonSql, hasJsonMarks, markJson, quoteByteString } from "@skein/mysql";
 import type { ComparedTable } from "../../compare/core/compared-table.ts";
 import { hasKey } from "../../compare/core/conditions.ts";
-import { type CountedRow, type Difference, type RowKey, splitTarget, type TextRow } from "../../compare/core/rows.ts";
+import {
+  type CountedRow,
+  type Difference,
+  identityOf,
+  type RowKey,
+  splitTarget,
+  type TextRow,
+  targetSide,
+} from "../../compare/core/rows.ts";
 import { tableKind } from "../../copy/core/row-rules.ts";
 import { takesSameValues } from "../../target/core/strictness.ts";
 
@@ -25,8 +33,21 @@ export function repairedRows(table: ComparedTable, difference: Difference): Read
 
 /** Deletes come first: they free unique values that other rows need. */
 export function repairStatements(found: readonly { readonly table: ComparedTable; readonly difference: Difference }[]): RepairStatement[] {
-  const all = found.flatMap(({ table, difference }) => statementsFor(table, difference));
+  const all = found.flatMap(({ table, difference }) => rowByRow(table, difference).flatMap((each) => statementsFor(table, each)));
   return (["delete", "update", "insert"] as const).flatMap((wanted) => all.filter(({ kind }) => kind === wanted));
+}
+
+/** Pairs each row with its other state, so that it keeps the columns that only the target has. */
+function rowByRow(table: ComparedTable, difference: Difference): Difference[] {
+  const { key, source, target } = difference;
+  const isPair = table.isKeyUnique && source.length === 1 && target.length === 1;
+  if (isPair || table.identity.length === table.columns.length) return [difference];
+  const rows = Map.groupBy([...source, ...target], (row) => identityOf(table, row));
+  return [...rows.values()].map((some) => ({
+    key,
+    source: some.filter(({ side }) => side !== targetSide),
+    target: some.filter(({ side }) => side === targetSide),
+  }));
 }
 
 function statementsFor(table: ComparedTable, { key, source, target }: Difference): RepairStatement[] {
