@@ -17,6 +17,7 @@ export interface LoadOptions {
 
 const cache = join(checkoutFolder, ".cache", "clients");
 const program = join(cache, "bin", "kvload");
+const goVersionMin = "1.27";
 
 /** The keys that the program uses. */
 export const loadKey = (index: number) => Buffer.from(`load/${String(index).padStart(8, "0")}`);
@@ -26,7 +27,11 @@ export async function buildLoad(world: World): Promise<string | null> {
   const installed = await findProgram(world, "go");
   const usual = "/usr/local/go/bin/go";
   const command = installed?.command ?? ((await world.disk.stat(usual)) === null ? null : usual);
-  if (command === null) return "Go 1.19 or newer is not installed (go)";
+  if (command === null) return `Go ${goVersionMin} or newer is not installed (go)`;
+  const version = /\d+(\.\d+)*/.exec((await world.processes.run(command, ["version"])).stdout)?.[0] ?? "0";
+  if (version.localeCompare(goVersionMin, "en", { numeric: true }) < 0) {
+    return `Go ${goVersionMin} or newer is not installed (go is ${version})`;
+  }
   const { code, stdout, stderr } = await world.processes.run(command, ["build", "-mod=readonly", "-o", program, "."], {
     cwd: join(checkoutFolder, "bench", "peers", "kvload"),
     env: { GOCACHE: join(cache, "go-cache"), GOMODCACHE: join(cache, "go-modules"), GOTOOLCHAIN: "local" },

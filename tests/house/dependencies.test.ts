@@ -9,7 +9,6 @@ const tools = [
   "@types/node-forge",
   "@types/semver",
   "@types/ssh2",
-  "core-js",
   "oxlint",
   "oxlint-tsgolint",
   "typescript",

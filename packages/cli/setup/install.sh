@@ -4,8 +4,8 @@ cache=${root:?}/.cache
 setup_log=$cache/setup.log
 # Lists the packages of an apt-get that did not finish: their programs may exist without their libraries.
 unfinished=$cache/apt-unfinished
-npm_version=11.19.1
-npm_sum=cedb312b1b7f92421a02cfb68b4194e88f8346651dacd6acc5364a25ef5309d4a32b19616a1ff8aff865e7280c0fa5c0835a99f5cd93368991e2a80ec9da75d2
+npm_version=12.2.3
+npm_sum=a2f98d4517bbe89bdca7513a88e78f43a1fd66be1730eaea81f69e18d86d46f3f75d29762e8fdaf42d4de7f8d194b2ebb2a09e9bfa268067591e96796baca7d5
 own_npm=$cache/npm-$npm_version
 # Whether npm should "include" or "omit" the compiler, linters and test runner.
 dev_tools=include
@@ -19,7 +19,7 @@ has() {
     mysql-9) has_mysql_9 ;;
     mariadb-11) [ -x "$cache/$1/usr/sbin/mariadbd" ] ;;
     galera) [ -e "$cache/$1/usr/lib/libgalera_smm.so" ] ;;
-    host-image) [ -x "$cache/$1/usr/sbin/sshd" ] ;;
+    host-image) [ -x "$cache/$1/usr/sbin/sshd" ] && [ -L "$cache/$1/usr/share/doc/libatomic1" ] ;;
     openssh-client) has_program ssh ;;
     mariadb-server-core) has_program mariadbd ;;
     mariadb-client-core) has_program mariadb ;;
@@ -30,6 +30,7 @@ has() {
     vde-switch) has_program vde_switch ;;
     vde-wirefilter) has_program wirefilter ;;
     ca-certificates) has_program update-ca-certificates || ! has_program apt-get ;;
+    libatomic1) ! [ -x "${SKEIN_SBIN:-/usr/sbin}/ldconfig" ] || "${SKEIN_SBIN:-/usr/sbin}/ldconfig" -p | grep -qF libatomic.so.1 ;;
     procps) has_program ps ;;
     golang-go) has_program go ;;
     default-jdk-headless) has_program javac ;;
@@ -57,12 +58,13 @@ missing_packages_of() {
 provide_runtime() {
   if ! find_node || ! has_libraries; then
     can_write || die "not ready: Node or the libraries are missing, and $root is not writable; run ./skein setup as its owner"
-    downloader=$(choose_downloader)
+    prerequisites=$(choose_downloader)
+    find_node || prerequisites="$prerequisites libatomic1"
     # Before any download, so that the user has to ask for root only once.
-    can_use_apt || require "$(missing_packages_of "$downloader $1")"
+    can_use_apt || require "$(missing_packages_of "$prerequisites $1")"
     lock
-    install_packages "$downloader"
-    [ -z "$(missing_of "$downloader")" ] || require "$downloader $1"
+    install_packages "$prerequisites"
+    [ -z "$(missing_of "$prerequisites")" ] || require "$prerequisites $1"
     has npm || [ -n "$(npm_setting registry)" ] || find_default_registry
     # Nothing flows through this pipe. It runs both sides at once and, unlike `&`, lets Ctrl-C reach both.
     install_packages "$2" | install_runtime

@@ -20,7 +20,7 @@ install_test_server() {
     # The root file system of the operator's test hosts; tests/operator/hosts/configure.sh replaces the packages' own scripts.
     host-image)
       unpack "$1" from_debian bookworm \
-        '?or(?essential,?name("^(systemd|systemd-sysv|systemd-container|libpam-systemd|dbus|openssh-server|sudo|iproute2|procps|mawk)$"))'
+        '?or(?essential,?name("^(systemd|systemd-sysv|systemd-container|libpam-systemd|dbus|openssh-server|sudo|iproute2|procps|mawk|libatomic1)$"))'
       ;;
   esac
 }

@@ -1,5 +1,5 @@
 /** The real `./skein` on a fake machine, whose apt-get, curl, npm and Node only record what they are asked to do. */
-import { mkdir, mkdtemp, readdir, readFile, rm, writeFile } from "node:fs/promises";
+import { copyFile, mkdir, mkdtemp, readdir, readFile, rm, writeFile } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { nodeWorld } from "@skein/base";
@@ -15,6 +15,7 @@ const commands = (await readdir(join(checkoutFolder, helpFolder)))
 /** Empty files in $M switch their faults on. */
 const fakes = {
   id: '[ -e "$M/no-root" ] && echo 1000 || echo 0',
+  ldconfig: '[ -e "$M/lacks-libatomic" ] && [ ! -e "$M/path/libatomic1" ] || echo libatomic.so.1',
   dpkg: `case $1 in
     --fsys-tarfile) [ -e "$M/no-default" ] || tar -cC "$M" ./definitions.js ;;
     --configure) rm "$M/dpkg-interrupted" ;;
@@ -47,7 +48,7 @@ const fakes = {
     install) [ ! -p "$M/meeting" ] || cat "$M/meeting"; mkdir -p "$3/node_modules"; echo "$4" >"$M/dev"; echo libraries ;;
   esac >>"$M/installed"`,
   node: `case $1:$3 in
-    --version:) echo v24.21.0 ;;
+    --version:) echo v26.15.1 ;;
     -e:) [ -d node_modules ] ;;
     *:--check) [ ! -e "$M/bad-value" ] || exit 2 ;;
     *) shift 2; echo "ran $*" ;;
@@ -63,7 +64,7 @@ beforeEach(async () => {
   for (const [name, text] of Object.entries(fakes)) await writeFile(join(machine, "fakes", name), `#!/bin/sh\n${text}\n`, { mode: 0o755 });
   await writeFile(join(machine, "definitions.js"), "define('registry', {\n  default: 'https://default.example/',\n");
   const script = `cp -r --parents skein package.json bin ${helpFolder} packages/cli/setup bench/*.ts tests/house .ci "$2"
-    cd "$1"; : >installed; cp fakes/id fakes/dpkg fakes/apt-get path
+    cd "$1"; : >installed; cp fakes/id fakes/ldconfig fakes/dpkg fakes/apt-get path
     mkdir -p package/bin; cp fakes/node package/bin; cp fakes/npm package/bin/npm-cli.js; tar -czf package.tgz package
     sed -i "s/_sum=[0-9a-f]*$/_sum=$(sha512sum package.tgz | cut -c -128)/" "$2/bin/node.sh" "$2/packages/cli/setup/install.sh"
     for tool in cat chmod cp dirname env find flock grep gzip head ln mkdir mv readlink rm sed sha512sum tail tar tr uname; do
@@ -173,6 +174,20 @@ test("CI installs the tools of the tests, and runs even if one is unavailable", 
   expect(await installed()).toEqual(expect.arrayContaining([...runtime, ...mariadb, "etcd-server", "etcd-client", "golang-go", "maven"]));
 });
 
+test("the library that Node needs is installed before it", async () => {
+  await given("lacks-libatomic");
+  expect((await skein("setup")).code).toBe(0);
+  expect(await installed()).toEqual(runtime.toSpliced(2, 0, "libatomic1"));
+});
+
+test("only a package needs Skein's own Node if the system has one", async () => {
+  await copyFile(join(machine, "fakes/node"), join(machine, "path/node"));
+  await skein("setup");
+  expect(await installed()).not.toContain("node");
+  await skein("package pd-ctl");
+  expect(await installed()).toContain("node");
+});
+
 test("the command checks its values before servers are installed", async () => {
   await given("bad-value");
   expect((await skein("demo --rows 5e1")).code).toBe(2);
@@ -270,7 +285,7 @@ test("simultaneous runs install everything once", async () => {
 
 test("env quotes the checkout's path", async () => {
   const { stdout } = await processes.run("sh", ["-c", `${(await skein("env")).stdout}command -v node`]);
-  expect(stdout).toBe(`${checkout}/.cache/node-24.21.0/bin/node\n`);
+  expect(stdout).toBe(`${checkout}/.cache/node-26.15.1/bin/node\n`);
 });
 
 describe("in a read-only checkout", () => {

@@ -57,7 +57,7 @@ export async function makeBundles(world: World, folder: string): Promise<Bundles
     splitting: true,
     plugins: [prebuilt(page)],
     external: ["cpu-features", "*/sshcrypto.node"], // optional native parts of ssh2, which works without them
-    target: "node24",
+    target: "node26",
     banner: { js: commonJsGlobals },
   });
   await world.disk.writeFileAtomic(

@@ -190,7 +190,7 @@ test("tiup dm works from the archive and from npm", async () => {
 
 test("without Node or npm, a command says what it needs", async () => {
   const result = await world.processes.run("env", ["-i", `PATH=${path}`, join(project, "node_modules/.bin/dmctl"), "--help"]);
-  expect(result).toMatchObject({ code: 1, stderr: expect.stringContaining("Node 24 or newer is required") });
+  expect(result).toMatchObject({ code: 1, stderr: expect.stringContaining("Node 26 or newer is required") });
 });
 
 test("setting up a checkout builds nothing", async () => {
@@ -198,15 +198,7 @@ test("setting up a checkout builds nothing", async () => {
   expect(await world.disk.stat(join(checkoutFolder, "lib"))).toBeNull();
 });
 
-const oldNode = `node-linux-${process.arch}@18.20.4`;
-
-/** Returns the folder with their commands. */
-async function installOld(...packages: readonly string[]): Promise<string> {
-  await run("npm", ["install", "--prefix", join(folder, "tools"), "--prefer-offline", "--no-audit", ...packages]);
-  return join(folder, "tools/node_modules/.bin");
-}
-
-test("the client handles splits, batches, scans and conflicts on Node 18", async () => {
+test("the client handles splits, batches, scans and conflicts", async () => {
   const program = `import { kvErrors, openKvClient } from "skein";
       const client = openKvClient({ endpoints: ["${await regionStore()}"] });
       const keys = ["x1", "x2", "x3"].map((key) => Buffer.from(key));
@@ -220,7 +212,7 @@ test("the client handles splits, batches, scans and conflicts on Node 18", async
       console.log((await client.raw().batchGet(keys)).length);
       await client.close();`;
   await writeFile(join(project, "more.mjs"), program);
-  expect(await run("env", ["FORCE_COLOR=0", join(await installOld(oldNode), "node"), "more.mjs"], project)).toBe("true\nx1\nx2\n3\n");
+  expect(await run("env", ["FORCE_COLOR=0", process.execPath, "more.mjs"], project)).toBe("true\nx1\nx2\n3\n");
 });
 
 // This installs every development dependency and builds everything once more.
@@ -232,7 +224,9 @@ if (isLong)
 
     beforeAll(async () => {
       home = join(folder, "user");
-      const [tools, repository] = [await installOld(oldNode, "npm@9.2.0"), join(folder, "repository")];
+      const old = [`node-linux-${process.arch}@18.20.4`, "npm@9.2.0"];
+      await run("npm", ["install", "--prefix", join(folder, "tools"), "--prefer-offline", "--no-audit", ...old]);
+      const [tools, repository] = [join(folder, "tools/node_modules/.bin"), join(folder, "repository")];
       // A repository of the working tree, so that uncommitted changes are tested too.
       const snapshot = `git init -q "$1"; export GIT_DIR="$1/.git" GIT_WORK_TREE=.; git add -A
       git -c user.name=Test -c user.email=test@example.org -c commit.gpgsign=false commit -qm snapshot`;
@@ -257,7 +251,7 @@ if (isLong)
 
     test("the commands download their own Node once, and leave the project's alone", async () => {
       await rm(join(home, ".cache/skein"), { recursive: true });
-      expect(await asUser("npx", "--no", "--", "dmctl", "-V")).toMatch(/installing Node[^]*Git Commit Hash: [0-9a-f]{40}[^]*Node\.js v24/);
+      expect(await asUser("npx", "--no", "--", "dmctl", "-V")).toMatch(/installing Node[^]*Git Commit Hash: [0-9a-f]{40}[^]*Node\.js v26/);
       const demo = await asUser("npx", "--no", "--", "skein", "demo", "--rows", "1000", "--seconds", "0");
       expect(demo).toContain("EQUAL: every row of the source is in the target");
       expect(demo).not.toContain("installing");
@@ -265,6 +259,6 @@ if (isLong)
     });
 
     test("the documented program runs as JavaScript and as TypeScript", async () => {
-      for (const file of await writeExamples(home)) expect(await asUser("node", file)).toBe("hello\n");
+      for (const file of await writeExamples(home)) expect(await asUser(process.execPath, file)).toBe("hello\n");
     });
   });

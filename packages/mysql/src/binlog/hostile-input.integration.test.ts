@@ -155,7 +155,7 @@ function flippingWorld(flipAt: number): World {
         if (!isFirst) return socket;
         isFirst = false;
         socket.on("error", () => flip.end());
-        return Duplex.from({ readable: socket.pipe(flip), writable: socket });
+        return Duplex.from({ readable: socket.pipe(flip), writable: socket } as never);
       },
     },
   };

@@ -27,7 +27,7 @@ test.each([
     socket.on("error", () => {});
     send(socket, 0, greeting());
     let received = Buffer.alloc(0);
-    socket.on("data", (chunk) => {
+    socket.on("data", (chunk: Buffer) => {
       received = Buffer.concat([received, chunk]);
       while (received.length >= 4 && received.length >= 4 + received.readUIntLE(0, 3)) {
         const end = 4 + received.readUIntLE(0, 3);

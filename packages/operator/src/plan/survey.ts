@@ -8,7 +8,8 @@ import { ownsUnit, systemdOf, unitFileOf } from "./systemd.ts";
 export interface HostFacts {
   readonly os: string;
   readonly arch: string;
-  readonly missingPrograms: readonly string[];
+  /** Programs and libraries. */
+  readonly missing: readonly string[];
   readonly listening: readonly number[];
   /** The instances' directories that hold files. */
   readonly occupied: readonly string[];
@@ -19,11 +20,18 @@ export interface HostFacts {
   readonly foreignUnits: readonly string[];
 }
 
+/** What the Node in each package is linked to, besides glibc. A minimal Debian has no libatomic. */
+export const nodeLibraries = ["libstdc++", "libatomic"];
+
+/** Prints nothing if the host lacks it. */
+export const findLibrary = (name: string): string => `PATH=$PATH:/usr/sbin:/sbin ldconfig -p | grep -F ${name}.so`;
+
 export function surveyScript(topology: Topology, here: readonly Instance[]): string {
   const systemd = systemdOf(topology);
   return [
     'echo "os $(uname -s)"; echo "arch $(uname -m)"',
     'for program in systemctl tar gzip flock find; do command -v $program >/dev/null || echo "missing $program"; done',
+    ...nodeLibraries.map((name) => `[ -n "$(${findLibrary(name)})" ] || echo "missing ${name}"`),
     // State 0A is LISTEN.
     `sed -n 's/^ *[0-9]*: [0-9A-F]*:\\([0-9A-F]*\\) [0-9A-F:]* 0A .*/port 0x\\1/p' /proc/net/tcp /proc/net/tcp6`,
     `for dir in ${[...new Set(here.flatMap(rootsOf))].map(quote).join(" ")}; do`,
@@ -43,7 +51,7 @@ export function parseSurvey(output: string): HostFacts {
   return {
     os: values("os")[0] ?? "",
     arch: values("arch")[0] ?? "",
-    missingPrograms: values("missing"),
+    missing: values("missing"),
     listening: values("port").map(Number),
     occupied: values("occupied"),
     stopped: values("stopped"),
@@ -58,7 +66,7 @@ export type Replaces = "none" | "own" | "all";
 /** Why these instances cannot be installed on the host. */
 export function obstaclesOf(facts: HostFacts, here: readonly Instance[], replaces: Replaces): string[] {
   return [
-    ...facts.missingPrograms.map((program) => `${program} is not installed`),
+    ...facts.missing.map((name) => `${name} is not installed`),
     ...here.flatMap(({ role, ports }) =>
       ports.filter((port) => facts.listening.includes(port)).map((port) => `port ${port} of ${role} is in use`),
     ),

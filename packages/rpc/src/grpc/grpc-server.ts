@@ -79,7 +79,8 @@ export function createGrpcServer(world: World, options: GrpcServerOptions): Grpc
     if (isDraining) session.close();
   });
   server.on("sessionError", () => {});
-  server.on("stream", (stream, headers, _flags, rawHeaders) => {
+  server.on("stream", (opened, headers, _flags, rawHeaders) => {
+    const stream = opened as ServerHttp2Stream;
     if (isGrpc(headers)) return call(stream, headers);
     stream.on("error", () => {});
     const load = stream.session === undefined ? undefined : sessions.get(stream.session as ServerHttp2Session);

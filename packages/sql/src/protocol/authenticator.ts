@@ -1,5 +1,5 @@
 /** The password exchange at login. */
-import { constants, generateKeyPair, type KeyPairKeyObjectResult, privateDecrypt } from "node:crypto";
+import { constants, generateKeyPair, type KeyObject, privateDecrypt } from "node:crypto";
 import { promisify } from "node:util";
 import type { Random } from "@skein/base";
 import type { ByteString } from "@skein/mysql";
@@ -29,7 +29,7 @@ export const newNonce = (random: Random): Uint8Array => random.bytes(20).map((by
 export class Authenticator {
   /** Forgotten whenever the accounts change. */
   readonly #digests = new WeakMap<Account, Uint8Array>();
-  #keyPair: Promise<KeyPairKeyObjectResult> | undefined;
+  #keyPair: Promise<{ readonly publicKey: KeyObject; readonly privateKey: KeyObject }> | undefined;
 
   async check(
     account: Account,

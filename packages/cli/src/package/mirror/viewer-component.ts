@@ -22,7 +22,7 @@ export const viewerComponent: Component = {
         ...options,
         entryPoints: [source("src/server/main.ts")],
         outfile: "lib/viewer.mjs",
-        target: "node24",
+        target: "node26",
         banner: { js: commonJsGlobals },
       }),
       build({

@@ -1,4 +1,5 @@
 /** Checks of a host's hardware and operating system. */
+import { findLibrary, nodeLibraries } from "../../plan/survey.ts";
 import { quote } from "../../remote/quote.ts";
 import type { GlobalOptions } from "../../topology/types.ts";
 import { type Finding, fail, type Probe, pass, warn } from "./finding.ts";
@@ -22,8 +23,10 @@ const runtimeProbes = [
       ? fail("libraries", `${glibc || "no glibc"}; the servers need glibc 2.28 or later`)
       : pass("libraries", glibc),
   ),
-  probe("ldconfig -p | grep -F libstdc++.so.6", (found) =>
-    found === "" ? fail("libraries", "libstdc++ is not installed") : pass("libraries", "libstdc++ is installed"),
+  ...nodeLibraries.map((name) =>
+    probe(findLibrary(name), (found) =>
+      found === "" ? fail("libraries", `${name} is not installed`) : pass("libraries", `${name} is installed`),
+    ),
   ),
 ];
 
