@@ -58,7 +58,7 @@ async function checksumRate({ world }: BenchContext, path: string): Promise<numb
   const blockBytes = 1024 * 1024;
   const startedMs = world.clock.monotonicMs();
   let offset = 0;
-  for (let sum = 0; ; ) {
+  for (let sum = 0; ;) {
     const block = await file.read(offset, blockBytes);
     if (block.length === 0) break;
     sum = crc32(block, sum);

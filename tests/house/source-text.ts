@@ -30,7 +30,7 @@ export function codeOnly(text: string): string {
     }
     return i;
   };
-  for (let i = 0; i < units.length; ) {
+  for (let i = 0; i < units.length;) {
     const char = units[i] as string;
     const next = units[i + 1];
     if (char === "/" && next === "/") {

@@ -101,7 +101,7 @@ export async function descendants(pid: number, name: string): Promise<number[]> 
     children.set(Number(parent), [...(children.get(Number(parent)) ?? []), { pid: Number(entry), name: own }]);
   }
   const found: number[] = [];
-  for (const open = [pid]; open.length > 0; )
+  for (const open = [pid]; open.length > 0;)
     for (const child of children.get(open.pop() as number) ?? []) {
       if (child.name === name) found.push(child.pid);
       open.push(child.pid);

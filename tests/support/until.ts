@@ -14,7 +14,7 @@ interface Options {
 
 /** The first result of `look` that is the wanted one. */
 export async function until<T>(what: string, look: () => Promise<T>, isReached: (seen: T) => boolean, options: Options = {}): Promise<T> {
-  for (let leftMs = options.limitMs ?? 60_000; ; ) {
+  for (let leftMs = options.limitMs ?? 60_000; ;) {
     const startMs = clock.monotonicMs();
     const seen = await look();
     if (isReached(seen)) return seen;

@@ -414,7 +414,7 @@ describe("calls", () => {
     await first.close();
     await expect(client.call(service, "Say", { text: "b" })).rejects.toMatchObject({ status: "unavailable" });
     await serve({ port: first.port });
-    for (let answered = false; !answered; )
+    for (let answered = false; !answered;)
       answered = await client.call(service, "Say", { text: "c" }).then(
         () => true,
         (error: unknown) => {

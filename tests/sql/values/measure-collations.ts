@@ -33,7 +33,7 @@ async function measure(expression: string, width: number, end = 0x110000, on = s
 function encodeRuns(entries: readonly number[][]): string {
   const runs: string[] = [];
   let previous: readonly number[] = [];
-  for (let start = 0; start < entries.length; ) {
+  for (let start = 0; start < entries.length;) {
     const first = entries[start] ?? [];
     const continues = (offset: number, step: number) =>
       entries[start + offset]?.length === first.length &&

@@ -12,7 +12,7 @@ export class Chains {
   constructor(count: number, put: (key: string) => Promise<boolean>) {
     this.lengths = Array.from({ length: count }, () => 0);
     this.#writers = this.lengths.map(async (_, chain) => {
-      for (let at = 0; !this.#isStopped; ) if (await put(keyOf(chain, at))) this.lengths[chain] = ++at;
+      for (let at = 0; !this.#isStopped;) if (await put(keyOf(chain, at))) this.lengths[chain] = ++at;
     });
   }
 

@@ -24,7 +24,7 @@ export const onHeapBytesMax = 64;
 /** Copies `source[start, end)` without making a view of it. */
 export function copyInto(target: Uint8Array, at: number, source: Uint8Array, start: number, end: number): void {
   if (end - start > onHeapBytesMax) Buffer.prototype.copy.call(source, target, at, start, end);
-  else for (let from = start, to = at; from < end; ) target[to++] = source[from++] as number;
+  else for (let from = start, to = at; from < end;) target[to++] = source[from++] as number;
 }
 
 /** Thrown when fewer bytes are left than the format promises; callers turn it into a coded error of their product. */

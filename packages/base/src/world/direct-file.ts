@@ -51,7 +51,7 @@ class AlignedBuffers {
 
 async function read(handle: FileHandle, buffer: Uint8Array, offset: number, length: number): Promise<Uint8Array> {
   const data = new Uint8Array(length);
-  for (let done = 0; done < length; ) {
+  for (let done = 0; done < length;) {
     const { bytesRead } = await handle.read(buffer, 0, Math.min(length - done, buffer.length), offset + done);
     if (bytesRead === 0) return data.subarray(0, done);
     data.set(buffer.subarray(0, bytesRead), done);
@@ -61,7 +61,7 @@ async function read(handle: FileHandle, buffer: Uint8Array, offset: number, leng
 }
 
 async function write(handle: FileHandle, buffer: Uint8Array, offset: number, data: Uint8Array): Promise<void> {
-  for (let done = 0; done < data.length; ) {
+  for (let done = 0; done < data.length;) {
     const part = data.subarray(done, done + buffer.length);
     buffer.set(part);
     done += (await handle.write(buffer, 0, part.length, offset + done)).bytesWritten;

@@ -79,7 +79,7 @@ export function encodeValues(values: readonly Value[]): ByteString {
 
 export function decodeValues(bytes: ByteString): Value[] {
   const values: Value[] = [];
-  for (let at = 0; at < bytes.length; ) {
+  for (let at = 0; at < bytes.length;) {
     const header = readVarint(bytes, at);
     const start = at + varintLength(header);
     at = start + (header >>> 3);
@@ -140,7 +140,7 @@ function writeVarint(output: Buffer, start: number, value: number): number {
 /** Fills `row` and stops when it has `count` columns. False if the value is malformed. */
 function readColumns(value: ByteString, positions: readonly (number | undefined)[], count: number, row: Value[]): boolean {
   if (value.charCodeAt(0) !== formatByte) return false;
-  for (let at = 1, left = count; left > 0 && at < value.length; ) {
+  for (let at = 1, left = count; left > 0 && at < value.length;) {
     const slot = readVarint(value, at);
     at += varintLength(slot);
     const header = readVarint(value, at);

@@ -40,7 +40,7 @@ function decodeRuns(encoded: string): Run[] {
 
 function lookUp(runs: readonly Run[], codePoint: number): readonly number[] {
   let low = 0;
-  for (let high = runs.length; high - low > 1; ) {
+  for (let high = runs.length; high - low > 1;) {
     const middle = (low + high) >> 1;
     if ((runs[middle] as Run).start <= codePoint) low = middle;
     else high = middle;

@@ -5,8 +5,7 @@ import { encodeUtf8 } from "../values/value.ts";
 /** Negative positions count from the end: -1 is `last`. */
 export type ExactStep = { readonly kind: "member"; readonly key: string } | { readonly kind: "cell"; readonly position: number };
 type WildStep =
-  | { readonly kind: "members" | "cells" | "descendants" }
-  | { readonly kind: "range"; readonly from: number; readonly to: number };
+  { readonly kind: "members" | "cells" | "descendants" } | { readonly kind: "range"; readonly from: number; readonly to: number };
 export type JsonPath = readonly (ExactStep | WildStep)[];
 
 export interface Match {
@@ -32,7 +31,7 @@ export function parseJsonPath(input: string): JsonPath {
   const text = input.trim();
   if (!text.startsWith("$") || text.length > pathLengthMax) throw valueErrors.invalidJsonPath(1);
   const steps: JsonPath[number][] = [];
-  for (let at = 1; at < text.length; ) {
+  for (let at = 1; at < text.length;) {
     const match = stepPattern.exec(text.slice(at));
     const step = match && stepOf(match.groups ?? {});
     if (match === null || step === null || steps.length > jsonDepthMax) throw valueErrors.invalidJsonPath(at);

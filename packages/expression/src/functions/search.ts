@@ -33,7 +33,7 @@ export function rememberingLast<Result>(build: (pattern: string, options: string
 }
 
 function* charactersOf(text: ByteString, collation: Collation): Generator<ByteString> {
-  for (let at = 0; at < text.length; ) {
+  for (let at = 0; at < text.length;) {
     const end = collation.name === "binary" ? at + 1 : skipCharacters(text, at, 1);
     yield text.slice(at, end);
     at = end;

@@ -70,7 +70,7 @@ function substringIndex(text: ByteString, delimiter: ByteString, count: number):
 
 function reverse(text: ByteString, type: SqlType): ByteString {
   const reversed = Buffer.allocUnsafe(text.length);
-  for (let at = 0; at < text.length; ) {
+  for (let at = 0; at < text.length;) {
     const end = isBinary(type) ? at + 1 : skipCharacters(text, at, 1);
     for (let target = text.length - end; at < end; at++) reversed[target++] = text.charCodeAt(at);
   }

@@ -120,7 +120,7 @@ test("a value is swapped when it is the expected one", async () => {
   expect(await raw.compareAndSwap(bytes("a"), bytes("1"), bytes("2"))).toEqual({ isSwapped: true, previous: bytes("1") });
   const rounds = 20;
   const add = async () => {
-    for (let done = 0; done < rounds; ) {
+    for (let done = 0; done < rounds;) {
       const old = (await raw.get(bytes("n"))) ?? null;
       const next = bytes(String(Number(text(old) ?? "0") + 1));
       if ((await raw.compareAndSwap(bytes("n"), old, next)).isSwapped) done++;

@@ -229,7 +229,7 @@ export function createRawClient(world: World, requests: RegionRequests, closing:
     deleteRange: async ({ start, end }) => {
       requireBytes(start, end);
       const patience = patienceFor("a raw delete of a range");
-      for (let from = start; end.length === 0 || compareBytes(from, end) < 0; ) {
+      for (let from = start; end.length === 0 || compareBytes(from, end) < 0;) {
         const region = await regions.locate(from, patience);
         const request = { start_key: from, end_key: earlierEnd(end, region.endKey), cf };
         const answer = await requests.command(region, "RawDeleteRange", request, patience, sendWrite("a raw delete of a range"));
@@ -276,7 +276,7 @@ export function createRawClient(world: World, requests: RegionRequests, closing:
       requireBytes(start, end);
       const patience = patienceFor("a raw checksum");
       let [crc64Xor, keys, bytes] = [0n, 0, 0];
-      for (let from = start; end.length === 0 || compareBytes(from, end) < 0; ) {
+      for (let from = start; end.length === 0 || compareBytes(from, end) < 0;) {
         const region = await regions.locate(from, patience);
         const range = { start_key: from, end_key: earlierEnd(end, region.endKey) };
         const answer = await requests.call(region, methods.RawChecksum, { algorithm: "Crc64_Xor", ranges: [range] }, patience);

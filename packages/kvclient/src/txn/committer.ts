@@ -229,7 +229,7 @@ export class Committer {
       txn_size: batch.length,
       secondaries: listsSecondaries ? this.keys().filter((key) => compareBytes(key, plan.primary) !== 0) : [],
     };
-    for (let blockedAtMs: number | undefined; ; ) {
+    for (let blockedAtMs: number | undefined; ;) {
       const answer = await tools.requests.command(region, "Prewrite", request, patience, {
         context,
         onUnknown: () => {
@@ -292,7 +292,7 @@ export class Committer {
       isUnknown = true;
     };
     try {
-      for (let commitTs = await this.newCommitTs(); ; ) {
+      for (let commitTs = await this.newCommitTs(); ;) {
         const region = await tools.requests.regions.locate(plan.primary, patience);
         const request = { start_version: plan.startTs, keys: [plan.primary], commit_version: commitTs };
         const answer = await tools.requests.command(region, "Commit", request, patience, { onUnknown });

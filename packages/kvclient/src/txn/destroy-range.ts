@@ -11,7 +11,7 @@ const regionTimeoutMs = 300_000;
 /** Goes region by region, so that a region that moves meanwhile is not missed. */
 export async function destroyRange({ world, requests, closing }: CommitTools, { start, end }: ScanRange): Promise<void> {
   const patience = new Patience(world, "the removal of a range", regionTimeoutMs, closing);
-  for (let from = start; compareBytes(from, end) < 0; ) {
+  for (let from = start; compareBytes(from, end) < 0;) {
     const region = await requests.regions.locate(from, patience);
     const request = { start_key: from, end_key: earlierEnd(end, region.endKey) };
     const answer = await requests.command(region, "DeleteRange", request, patience, { timeoutMs: regionTimeoutMs });

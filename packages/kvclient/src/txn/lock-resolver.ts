@@ -226,7 +226,7 @@ export class LockResolver {
     let count = 0;
     const patience = () => new Patience(this.world, "resolving old locks", 120_000, this.closing);
     let waiting = patience();
-    for (let from = new Uint8Array(0); ; ) {
+    for (let from = new Uint8Array(0); ;) {
       const region = await this.requests.regions.locate(from, patience());
       const request = { max_version: safePoint, start_key: from, end_key: region.endKey, limit: scanMax };
       const answer = await this.requests.command(region, "ScanLock", request, patience());

@@ -125,7 +125,7 @@ export class RegionSnapshot implements Snapshot {
   async *scan({ start, end, limit = Number.MAX_SAFE_INTEGER, reverse = false, keysOnly = false }: SnapshotScan): AsyncGenerator<KeyValue> {
     requireBytes(start, end);
     let range = nonEmpty({ start, end });
-    for (let left = limit; left > 0 && range !== null; ) {
+    for (let left = limit; left > 0 && range !== null;) {
       const { pairs, rest } = await this.page(range, Math.min(left, pageMax), reverse, keysOnly);
       for (const { key, value } of pairs) yield { key, value };
       left -= pairs.length;
@@ -136,7 +136,7 @@ export class RegionSnapshot implements Snapshot {
   /** The first pairs of a range that is not empty. They come from one region, so there may be none although the range has more. */
   async page(range: ScanRange, pairsMax: number, reverse: boolean, keysOnly = false): Promise<Page> {
     const patience = this.patience("a scan");
-    for (let limit = pairsMax; ; ) {
+    for (let limit = pairsMax; ;) {
       const { region, inside, beyond } = await this.firstRegion(range, reverse, patience);
       const request = {
         start_key: reverse ? inside.end : inside.start,

@@ -75,7 +75,7 @@ export async function settle(live: LiveComparison, sourceEnds: () => Promise<Log
 
 async function readAll(live: LiveComparison, sourceEnds: readonly LogMark[], signal: AbortSignal): Promise<void> {
   const ends = (await live.ends(signal)).map((end, at) => sourceEnds[at] ?? end);
-  for (let stalled = 0; stalled < stalledReadsMax; ) {
+  for (let stalled = 0; stalled < stalledReadsMax;) {
     const before = JSON.stringify(live.marks);
     await live.read(ends, signal);
     if (live.hasRead(ends)) return;

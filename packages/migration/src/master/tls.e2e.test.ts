@@ -60,7 +60,7 @@ async function dmctl(address: string, flags: readonly string[], ...words: readon
 
 async function until<T>(what: string, look: () => Promise<T | null | false>, limitMs = 20_000): Promise<T> {
   const end = world.clock.monotonicMs() + limitMs;
-  for (let last: unknown = "nothing"; ; ) {
+  for (let last: unknown = "nothing"; ;) {
     const found = await look().catch((error: unknown) => {
       last = error;
       return null;

@@ -48,7 +48,7 @@ async function watchLeader(options: UnseatOptions, leader: KeyValue, signal: Abo
   if (addr === ownAddr) return;
   // Silence counts only after an answer, or masters that can never reach each other would depose each other forever.
   let hasAnswered = false;
-  for (let missedCount = 0; ; ) {
+  for (let missedCount = 0; ;) {
     const answer = await unlessAborted(probe(world, addr, { timeoutMs: probeTimeoutMs, ...(tls === undefined ? {} : { tls }) }), signal);
     hasAnswered ||= answer === "alive";
     missedCount = answer === "refused" || (answer === "silent" && hasAnswered) ? missedCount + 1 : 0;

@@ -16,7 +16,7 @@ export type Batches = AsyncGenerator<readonly BinlogEvent[], void, void>;
 
 /** Ends at the segment's end unless `waits`. Throws 30104 for a file that cannot be read to its last event. */
 export async function* readSegment(world: World, segment: Segment, start: Position, waits: () => boolean, signal: AbortSignal): Batches {
-  for (let position = start; ; ) {
+  for (let position = start; ;) {
     const { file } = position;
     let last: BinlogEvent | undefined;
     try {

@@ -114,7 +114,7 @@ class RelayedStream {
 
   /** Looks for the position of a moment ago, because a reader that keeps up with the source is often just ahead of the relay. */
   async #watchRelay(leave: AbortController, signal: AbortSignal): Promise<void> {
-    for (let pauseMs = lookPauseMs; !leave.signal.aborted; ) {
+    for (let pauseMs = lookPauseMs; !leave.signal.aborted;) {
       const [position, reconnectCount] = [this.#position, this.#reconnectCount];
       await this.#world.clock.sleep(pauseMs, signal);
       const segment = this.#segment === null ? await this.#segmentWith(position) : null;

@@ -21,7 +21,7 @@ export async function lookRegularly(
   look: () => Promise<void>,
   signal: AbortSignal,
 ): Promise<never> {
-  for (let pauseMs = pauseMsMin; ; ) {
+  for (let pauseMs = pauseMsMin; ;) {
     await clock.sleep(pauseMs, signal);
     const startedMs = clock.monotonicMs();
     try {

@@ -107,7 +107,7 @@ describe.each(families)("connections to %s", (family, start) => {
     const one = await connection.prepare(`INSERT INTO d.taken VALUES (?,?,?,?,?,?)`);
     expect([two.parameters, one.parameters]).toEqual([12, 6]);
     for await (const batch of reader.streamRows("SELECT * FROM d.given")) {
-      for (let from = 0; from < batch.count; ) {
+      for (let from = 0; from < batch.count;) {
         const to = Math.min(from + 2, batch.count);
         const result = await (to - from === 2 ? two : one).executeRows(6, [{ ...batch, from, to }]);
         expect(result).toMatchObject({ affectedRows: to - from, warnings: 0 });

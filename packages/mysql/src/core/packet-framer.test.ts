@@ -14,7 +14,7 @@ test("packets come out whole, however the bytes are cut", () => {
   const stream = Buffer.concat(payloads.map((payload) => framePacket(payload, 0)));
   for (let run = 0; run < 20; run++) {
     const { packets, framer } = collect();
-    for (let at = 0; at < stream.length; ) {
+    for (let at = 0; at < stream.length;) {
       const next = Math.min(stream.length, at + random.between(1, run < 5 ? 7 : 5000));
       framer.feed(Buffer.from(stream.subarray(at, next)));
       at = next;

@@ -64,7 +64,7 @@ async function edit(context: Context, cluster: Cluster): Promise<Meta> {
   const stored = formatTopology(cluster.meta.topology);
   await writeText(world.disk, file, stored, 0o600);
   await using _file = { [Symbol.asyncDispose]: () => world.disk.remove(file) };
-  for (let refused: string | undefined; ; ) {
+  for (let refused: string | undefined; ;) {
     await runEditor(context, file);
     const text = await readUserFile(context, file);
     try {

@@ -35,7 +35,7 @@ test.each([
     old: [switchBack(systemd, instance, paths)],
   };
   let cutAt = 0;
-  for (let wasCut = true; wasCut; ) {
+  for (let wasCut = true; wasCut;) {
     run([
       shell("install", "mkdir -p bin; echo old | tee bin/program config"),
       openWork(systemd, instance, "copy"),

@@ -128,7 +128,7 @@ async function followSteps(session: Session, title: string): Promise<FailoverSta
 
 async function followReplicas(session: Session): Promise<DrStatus> {
   session.report("Wait until the replicas are in place and the state is sync");
-  for (let reportAtMs = reportMs; ; ) {
+  for (let reportAtMs = reportMs; ;) {
     const isPlaced = (await session.call<string>("regions/replicated?startKey=&endKey=")) === "REPLICATED";
     const status = await session.call<DrStatus>("dr/status");
     if (isPlaced && status.state === "sync") return status;
@@ -177,7 +177,7 @@ class Session {
   }
 
   async call<T>(path: string, body?: object): Promise<T> {
-    for (const reportAtMs = this.elapsedMs + 2 * reportMs; ; ) {
+    for (const reportAtMs = this.elapsedMs + 2 * reportMs; ;) {
       const answer = await this.attempt(path, body);
       if ("value" in answer) return answer.value as T;
       if (this.elapsedMs > reportAtMs) this.report(`Waiting for the pd-server; start it if it has stopped (${answer.problem})`);

@@ -75,7 +75,7 @@ export function createHotHistory(world: World, folder: string): HotHistory {
         await using file = await disk.open(`${folder}/${day}.jsonl`, { readOnly: true });
         const decoder = new TextDecoder();
         let rest = "";
-        for (let at = 0; ; ) {
+        for (let at = 0; ;) {
           const bytes = await file.read(at, readBytes);
           if (bytes.length === 0) break;
           at += bytes.length;

@@ -75,12 +75,12 @@ class SqliteRegions implements RegionStorage {
     );
     const reader = new RegionReader();
     try {
-      for (let last = -1; ; ) {
+      for (let last = -1; ;) {
         const found = page.get(last) as { readonly last: number | null; readonly regions: string | null };
         if (found.last === null || found.regions === null) return;
         const bytes = Buffer.from(found.regions, "hex");
         reader.set(bytes);
-        for (let at = 0; at < bytes.length; ) {
+        for (let at = 0; at < bytes.length;) {
           const end = at + 4 + bytes.readUInt32BE(at);
           each(reader.read(at + 4, end));
           at = end;

@@ -431,7 +431,7 @@ export class GrpcCall implements StreamCall<unknown>, CallContext {
   #write(bodies: readonly Buffer[]): void {
     const stream = this.#stream;
     if (stream.destroyed || stream.closed) return;
-    for (let first = 0; first < bodies.length; ) {
+    for (let first = 0; first < bodies.length;) {
       let size = 0;
       let next = first;
       for (; next < bodies.length; next++) {

@@ -11,7 +11,7 @@ export async function archiveRedo(files: AsmClient, archive: Archive, dbMagic: n
   const formatted = new Date(redo.formattedMs).toISOString().replace(/\D/g, "").slice(0, 14);
   const fileBytes = archive.fileMb * megabyte;
   const prefix = `ARCHIVE_${dbMagic.toString(16)}_EP${seqno}_`;
-  for (let done = 0; done < bytes.length; ) {
+  for (let done = 0; done < bytes.length;) {
     const offset = (position + done) % fileBytes;
     const startMb = (position + done - offset) / megabyte;
     const path = `${archive.folder}/${prefix}${formatted}_${String(startMb).padStart(10, "0")}_${archive.fileMb}.log`;

@@ -42,7 +42,7 @@ export function encodeCopies(file: PageFile, copies: readonly (Copy | Lack)[]): 
 export function splitCopies(answer: Uint8Array): (Buffer | Lack)[] {
   const bytes = bufferOf(answer);
   const parts: (Buffer | Lack)[] = [];
-  for (let at = 0; at < bytes.length; ) {
+  for (let at = 0; at < bytes.length;) {
     const length = bytes.readUInt16LE(at);
     const lack = length < lacks.length ? lacks[length] : undefined;
     at += lack === undefined ? 2 + length : 2;

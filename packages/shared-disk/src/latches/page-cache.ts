@@ -195,7 +195,7 @@ export class PageCache {
 
   copyOf(id: number, { page, isDirty }: Frame): Copy {
     const sequel: number[] = [];
-    for (let next = chainLink(page); next !== 0 && sequel.length < readAheadPagesMax; ) {
+    for (let next = chainLink(page); next !== 0 && sequel.length < readAheadPagesMax;) {
       sequel.push(next);
       next = chainLink(this.frames.get(next)?.page ?? unreadablePage);
     }

@@ -39,7 +39,7 @@ export class FrameReader {
     this.#lackingBytes -= chunk.length;
     if (this.#lackingBytes > 0) return frames;
     const bytes = this.#chunks.length === 1 ? chunk : Buffer.concat(this.#chunks);
-    for (let start = 0; ; ) {
+    for (let start = 0; ;) {
       const end = start + 4 + (start + 4 <= bytes.length ? bytes.readUInt32LE(start) : 0);
       if (end > bytes.length) {
         this.#chunks = start === bytes.length ? [] : [bytes.subarray(start)];

@@ -136,7 +136,7 @@ export class Monitor implements AsyncDisposable {
     this.#bySeqno.set(seqno, css);
     onReady(css);
     try {
-      for (let after = lastNote; ; )
+      for (let after = lastNote; ;)
         for (const note of await connection.call("notes", { after })) {
           // Two addresses may lead to one CSS.
           if (this.#bySeqno.get(seqno) === css) this.report(note.text, name, note.timeMs);

@@ -88,7 +88,7 @@ describe("offline commands", () => {
 describe("extend node", () => {
   test("a cluster grows to eight nodes, one at a time", async () => {
     const cluster = await runningCluster();
-    for (const seqnos = [0, 1]; seqnos.length < 8; ) {
+    for (const seqnos = [0, 1]; seqnos.length < 8;) {
       const added = seqnos.push(seqnos.length) - 1;
       await cluster.extendDisk(seqnos);
       expect(await cluster.monitor("extend node")).toContain("Command EXTEND NODE execute success");

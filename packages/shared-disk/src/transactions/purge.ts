@@ -15,7 +15,7 @@ export async function purge({ mesh, pages, snapshots }: Tools): Promise<void> {
   await pages.ready();
   const horizon = await snapshots.horizon();
   const exhaust = async (move: (draft: Draft) => boolean) => {
-    for (let hasMore = true; hasMore; ) hasMore = await pages.run((draft) => repeat(draft, move), { isPeek: true });
+    for (let hasMore = true; hasMore;) hasMore = await pages.run((draft) => repeat(draft, move), { isPeek: true });
   };
   const isControl = mesh.control === mesh.seqno;
   for (let seqno = 0; seqno < nodesMax; seqno++)
@@ -37,7 +37,7 @@ function purgeDroppedLeaf(draft: Draft, horizon: number): boolean {
 }
 
 function firstKeys(draft: Draft, prefix: string, stampMax: number): string[] {
-  for (let range = prefixRange(prefix); ; ) {
+  for (let range = prefixRange(prefix); ;) {
     const { cells, rest } = firstCells(draft, range, false);
     const keys = cells.filter(({ stamp }) => stamp <= stampMax).map(({ key }) => load(draft, key));
     if (keys.length > 0 || rest === null) return keys;

@@ -67,7 +67,7 @@ export function discard(draft: Draft, stored: Stored | null): void {
 
 function chainFrom(draft: Draft, first: number): { id: number; part: Stored }[] {
   const chain = [];
-  for (let id = first; id !== 0; ) {
+  for (let id = first; id !== 0;) {
     const { key, link } = draft.read(id)[0] as Cell;
     chain.push({ id, part: key });
     draft.foreseeSequel(id, link);

@@ -48,7 +48,7 @@ export function firstCells(draft: Draft, { start, end }: KeyRange, reverse: bool
 
 /** The first leaves of a range in scan order, as far as they have the same parent. It reads none of them. */
 export function firstLeaves(draft: Draft, { start, end }: KeyRange, reverse: boolean, countMax: number): number[] {
-  for (let cells = draft.read(rootPage); isInner(cells); ) {
+  for (let cells = draft.read(rootPage); isInner(cells);) {
     const children = cells.slice(childAt(draft, cells, start, true), childAt(draft, cells, end, false) + 1);
     const { link, value } = (reverse ? children.reverse() : children)[0] as Cell;
     if (value !== null) return children.slice(0, countMax).map((child) => child.link);

@@ -89,7 +89,7 @@ export class Presence implements AsyncDisposable {
     const { world, secondMs } = this.#tool;
     const seconds = () => world.clock.monotonicMs() / secondMs;
     let failingSince: number | undefined;
-    for (let last = seconds(); ; ) {
+    for (let last = seconds(); ;) {
       const heard = this.alarm.rings;
       const start = seconds();
       try {

@@ -35,7 +35,7 @@ export class SortedKeys {
 
   /** Keys may be added between batches. */
   *batches(range: KeyRange, reverse: boolean): Generator<ByteString[]> {
-    for (let keys = this.first(range, reverse); keys.length > 0; ) {
+    for (let keys = this.first(range, reverse); keys.length > 0;) {
       yield keys;
       keys = this.first(rangeBeyond(range, keys.at(-1) as ByteString, reverse), reverse);
     }

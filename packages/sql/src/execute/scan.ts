@@ -90,7 +90,7 @@ function pointReader(
   return async function* (keys, run) {
     if (reverse) keys.reverse();
     // Locks are all taken at once: a later call would see what the statement has written in the meantime.
-    for (let at = 0, count = lock === undefined ? firstGetCount : keys.length; at < keys.length; ) {
+    for (let at = 0, count = lock === undefined ? firstGetCount : keys.length; at < keys.length;) {
       const some = keys.slice(at, at + count);
       const values = await (lock === undefined
         ? readerOf(source, run).getMany(some)

@@ -114,7 +114,7 @@ function* parseEach(state: SessionState, text: ByteString, allowsMany: boolean):
 
 /** A statement such as SET NAMES changes how the rest of the text is read. */
 function* parseScript(state: SessionState, script: ByteString): Generator<Ast.ParsedStatement> {
-  for (let rest = script; rest !== ""; ) {
+  for (let rest = script; rest !== "";) {
     const [text, before] = [rest, dialectOf(state)];
     rest = "";
     for (const parsed of parseSql(text, before.sqlMode)) {

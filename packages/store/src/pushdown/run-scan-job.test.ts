@@ -34,7 +34,7 @@ async function addVersion(engine: Engine, id: number, ts: bigint, kind: "put" | 
 /** Runs jobs until the range ends or one is declined. */
 async function runJobs(engine: Engine, ts: bigint, reverse: boolean, cache = new PageCache(1e6), rowsMax = 7) {
   const values: string[] = [];
-  for (let range: KeyRange = whole; ; ) {
+  for (let range: KeyRange = whole; ;) {
     const cached = cache.within(spanOf(range), 20_000);
     const outcome = await runScanJob(engine, { task: taskOf(reverse, rowsMax), range, cached, read: readAt(ts) });
     if ("declined" in outcome) return { values, ...outcome };

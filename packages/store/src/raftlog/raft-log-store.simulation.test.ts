@@ -25,7 +25,7 @@ function copy(model: ReadonlyMap<number, Model>): Map<number, Model> {
 
 async function content(store: RaftLogStore, log: RegionLog): Promise<string[]> {
   const out: string[] = [];
-  for (let index = log.firstIndex; index <= log.lastIndex; ) {
+  for (let index = log.firstIndex; index <= log.lastIndex;) {
     const got = log.entries(index, log.lastIndex + 1, 1 << 20);
     if (got.length === 0) {
       await store.load(log);

@@ -2,18 +2,7 @@
 import { enumerations, parseDuration, type Words } from "@skein/base";
 
 export type Kind =
-  | "any"
-  | "text"
-  | "bool"
-  | "integer"
-  | "number"
-  | "size"
-  | "duration"
-  | "list"
-  | "labels"
-  | "word"
-  | "redaction"
-  | "megabytes";
+  "any" | "text" | "bool" | "integer" | "number" | "size" | "duration" | "list" | "labels" | "word" | "redaction" | "megabytes";
 export type Value = string | boolean | number | readonly string[] | Readonly<Record<string, string>>;
 
 export interface Key {

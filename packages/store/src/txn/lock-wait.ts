@@ -9,9 +9,7 @@ export interface DeadlockDetector {
 }
 
 export type WaitEnd =
-  | { readonly kind: "released" }
-  | { readonly kind: "timeout" }
-  | { readonly kind: "deadlock"; readonly deadlock: Deadlock };
+  { readonly kind: "released" } | { readonly kind: "timeout" } | { readonly kind: "deadlock"; readonly deadlock: Deadlock };
 
 interface Waiter {
   readonly edge: WaitEdge;

@@ -119,7 +119,7 @@ export class Removal {
         isNoted = true;
       }
       let place: GarbagePlace | null = null;
-      for (let at = 0; at < found.keys.length; ) {
+      for (let at = 0; at < found.keys.length;) {
         context.signal?.throwIfAborted();
         const begin: GarbagePlace | null = place;
         const piece = await this.#commands.run(context, keysOf(found.keys.slice(at)), async ({ reader, changes }, states) => {

@@ -34,7 +34,7 @@ export async function resolveLocks(commands: KeyCommands, request: kvrpcpb.Resol
     for (const { keys } of infos) for (const key of keys) listed.push(key);
     return settle(commands, context, listed, ofLock);
   }
-  for (let from: Uint8Array | null = null; ; ) {
+  for (let from: Uint8Array | null = null; ;) {
     const found = await commands.locksIn(context, from, (lock) => outcomes.has(lock.startTs));
     const last = found.at(-1);
     if (last === undefined) return {};

@@ -77,7 +77,7 @@ describe("rows into statements", () => {
     const encoder = createRowEncoder([column("escaped")], { format: "sql", constants: [], head: "V ", pieceBytes: 64 });
     const rows = packets([["a".repeat(5000)], ["b".repeat(30)], ["c".repeat(30)], ["d"]]);
     const pieces: string[] = [];
-    for (let from = 0; from < rows.count; ) {
+    for (let from = 0; from < rows.count;) {
       from = encoder.add(rows, from);
       if (encoder.isFull) pieces.push(encoder.take()?.toString("latin1") ?? "");
     }

@@ -254,7 +254,7 @@ class DumpUnit implements Unit {
     try {
       const sql = `SELECT ${columns.select} FROM ${sourceTable(schema, table)}${where === null ? "" : ` WHERE ${where.sql}`}`;
       for await (const batch of streamWhere(connection, sql, where, signal)) {
-        for (let from = 0; from < batch.count; ) {
+        for (let from = 0; from < batch.count;) {
           from = encoder.add(batch, from);
           if (!encoder.isFull) continue;
           const count = encoder.rowCount;

@@ -30,7 +30,7 @@ function diskFolder(world: World, path: string): DumpFolder {
     },
     async *read(name, from) {
       await using file = await disk.open(`${path}/${name}`, { readOnly: true });
-      for (let offset = from; ; ) {
+      for (let offset = from; ;) {
         const block = await file.read(offset, blockBytes);
         if (block.length === 0) return;
         offset += block.length;

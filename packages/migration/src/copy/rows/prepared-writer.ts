@@ -118,7 +118,7 @@ export async function writePrepared(
       if (text !== null) await run(() => connection.execute(text.toString("latin1"), signal));
     };
     for (const span of spans) {
-      for (let row = span.from; row < span.to; ) {
+      for (let row = span.from; row < span.to;) {
         row = encoder.add({ ...span, count: span.to }, row);
         if (encoder.isFull) await send();
       }
@@ -128,7 +128,7 @@ export async function writePrepared(
   try {
     for await (const batch of batches) {
       let batchBytes = 0;
-      for (let from = 0; from < batch.count; ) {
+      for (let from = 0; from < batch.count;) {
         let to = from;
         do {
           const size = (batch.ends[to] as number) - (batch.starts[to] as number);

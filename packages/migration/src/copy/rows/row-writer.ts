@@ -103,7 +103,7 @@ export async function* pieces(
   onRows: OnRows,
 ): AsyncGenerator<Buffer, void, void> {
   for await (const batch of batches) {
-    for (let from = 0; from < batch.count; ) {
+    for (let from = 0; from < batch.count;) {
       const to = encoder.add(batch, from);
       let bytes = 0;
       for (let index = from; index < to; index++) bytes += (batch.ends[index] as number) - (batch.starts[index] as number);

@@ -47,7 +47,7 @@ export async function whenCommitted(
 ): Promise<void> {
   const startedMs = world.clock.monotonicMs();
   const backoff = new Backoff({ minMs: 2, maxMs: 500 }, () => world.random.float());
-  for (let left = prepared; left.size > 0; ) {
+  for (let left = prepared; left.size > 0;) {
     if (world.clock.monotonicMs() - startedMs > waitMaxMs) {
       throw dmErrors.dumpRun([
         `transactions of the source have been prepared for ${waitMaxMs / 60_000} minutes and did not commit; look for them with XA RECOVER, and for replicas that do not acknowledge`,

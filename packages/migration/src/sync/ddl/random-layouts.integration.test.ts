@@ -57,7 +57,7 @@ async function copy(config: SubtaskConfig, meanwhile: (pause: AbortController) =
     return { config: { ...config, meta: { binlogName: file, binlogPos: offset, binlogGtid: "" } }, watermarks: null };
   }
   const oneThread = { ...config, dumper: { ...config.dumper, threads: 1 } };
-  for (let isPaused = true; isPaused; ) {
+  for (let isPaused = true; isPaused;) {
     const pause = new AbortController();
     let last = Promise.resolve();
     const step = async () => (unit.status().kind === "Load" ? await meanwhile(pause) : undefined);
@@ -117,7 +117,7 @@ test.each(seeds({ fixed: 16, fresh: 8 }))("the target has the routed tables, or 
       story.push(`-- ${pause.signal.aborted ? "paused" : "copying"}: ${(await tablesOf(target)).join()}`);
       for (let count = random.between(1, 4); count > 0 && movesLeft-- > 0; count--) await move();
     });
-    for (let runsLeft = random.between(1, 2); ; ) {
+    for (let runsLeft = random.between(1, 2); ;) {
       story.push("-- not running");
       for (let count = random.below(5); count > 0; count--) await move();
       const running = start(config, "w1", world, watermarks);

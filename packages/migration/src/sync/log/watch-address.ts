@@ -23,7 +23,7 @@ const agreeingConnectionsMin = 4;
 export async function untilSourceMoves(options: AddressWatchOptions, signal: AbortSignal): Promise<void> {
   const { world, hasApplied } = options;
   let first: Looks | null = null;
-  for (let behindLooks = 0; first === null || behindLooks < behindLooksMin || !hasApplied(first.kept.end); ) {
+  for (let behindLooks = 0; first === null || behindLooks < behindLooksMin || !hasApplied(first.kept.end);) {
     await world.clock.sleep(lookPauseMs, signal);
     const now = await lookAtBoth(options, signal).catch((error: unknown) => {
       signal.throwIfAborted();

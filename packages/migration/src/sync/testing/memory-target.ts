@@ -352,7 +352,7 @@ export class MemoryTarget implements Target {
   /** Nothing isolates transactions here: the gate must not let one begin while another waits in `run`. */
   async #retried<T>(options: TransactionOptions, run: (isRepeated: boolean) => T | Promise<T>): Promise<T> {
     const { server, gate } = this.#options;
-    for (let isRepeated = false; ; ) {
+    for (let isRepeated = false; ;) {
       const { isUnknown, isCut = false } = await gate();
       this.#checkEpoch();
       const before = server.state();

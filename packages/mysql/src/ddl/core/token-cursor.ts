@@ -138,7 +138,7 @@ export class TokenCursor {
     const open = this.peek();
     if (!this.eat("(")) this.fail(`expected ( and ${what}`);
     const tokens: Token[] = [];
-    for (let depth = 1; ; ) {
+    for (let depth = 1; ;) {
       const token = this.take();
       if (token.kind === "end") this.fail("this bracket is not closed", open);
       if (token.kind === "operator") {

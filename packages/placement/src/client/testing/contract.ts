@@ -94,7 +94,7 @@ export function pdContract(open: () => Promise<PdBench>): void {
     };
     const parts = [region(10, "", "g", 2), region(20, "g", "p", 2), region(30, "p", "", 2)];
     // Poll until all are known, since the stream does not acknowledge reports.
-    for (let known = 0; known < parts.length; ) {
+    for (let known = 0; known < parts.length;) {
       for (const part of parts) tell(part);
       known = (await client.scanRegions(key(""), key(""), 0)).length;
     }

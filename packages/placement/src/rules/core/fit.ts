@@ -163,7 +163,7 @@ class Fitting {
     const count = Math.min(rule.count, bitCount(free));
     let isBetter = false;
     // Enumerates subsets of `count` free bits in ascending order, so that earlier candidates are preferred.
-    for (let chosen = smallest(free, count); ; ) {
+    for (let chosen = smallest(free, count); ;) {
       this.#selected |= chosen;
       if (this.#tryChoice(chosen, index, rule)) isBetter = true;
       this.#selected &= ~chosen;

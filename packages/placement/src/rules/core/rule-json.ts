@@ -233,7 +233,7 @@ export function offsetOf(text: string, path: readonly (string | number)[]): numb
     if (first === '"') string();
     else if (first === "{" || first === "[") {
       at++;
-      for (let depth = 1; depth > 0 && at < text.length; ) {
+      for (let depth = 1; depth > 0 && at < text.length;) {
         const letter = text[at];
         if (letter === '"') string();
         else {

@@ -24,7 +24,7 @@ export async function countPages(file: PageFile): Promise<PageCounts> {
     return page.cells;
   };
   const visitChain = async (first: Stored | null) => {
-    for (let id = typeof first === "number" ? first : 0; id !== 0; ) id = (await visit(id))[0]?.link ?? 0;
+    for (let id = typeof first === "number" ? first : 0; id !== 0;) id = (await visit(id))[0]?.link ?? 0;
   };
   const visitTree = async (id: number) => {
     for (const { stamp, link } of await visit(id)) if (stamp === 0) await visitTree(link);

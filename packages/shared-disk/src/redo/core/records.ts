@@ -25,7 +25,7 @@ export function encodeRecord(id: number, before: readonly Cell[], { lsn, cells }
 }
 
 export function applyRecords(pages: Map<number, { lsn: number; cells: Cell[] }>, records: Buffer): void {
-  for (let at = 0; at < records.length; ) {
+  for (let at = 0; at < records.length;) {
     const id = records.readUInt32LE(at);
     const front = records.readUInt16LE(at + 10);
     const back = records.readUInt16LE(at + 12);

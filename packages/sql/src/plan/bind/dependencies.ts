@@ -16,7 +16,7 @@ export function determinedBy(keys: readonly ColumnId[], rows: Logical): Set<Colu
   const varying = new Set(nodes.flatMap(outputsOf));
   const dependencies = nodes.flatMap(dependenciesOf);
   const determined = new Set(keys);
-  for (let sizeBefore = -1; determined.size > sizeBefore; ) {
+  for (let sizeBefore = -1; determined.size > sizeBefore;) {
     sizeBefore = determined.size;
     for (const { from, to } of dependencies)
       if (from.every((id) => determined.has(id) || !varying.has(id))) for (const id of to) determined.add(id);

@@ -125,7 +125,7 @@ export function beforeCrossProduct(
   const [late, links] = split([...conditions, ...above], (condition) => usesAny(condition, results));
   const linked: Logical[] = [];
   let others = nodes;
-  for (let reaching = uses; reaching.length > 0; ) {
+  for (let reaching = uses; reaching.length > 0;) {
     const [found, rest] = split(others, (each) => reaching.some(usesColumnOf([each])));
     linked.push(...found);
     others = rest;

@@ -204,7 +204,7 @@ export function readLog(file: Uint8Array): LogRead {
   let damagedAt: number | null = null;
   for (let start = 0; start < file.length; start += logBlockBytes) {
     const end = Math.min(start + logBlockBytes, file.length);
-    for (let at = start; at + recordHeadBytes <= end; ) {
+    for (let at = start; at + recordHeadBytes <= end;) {
       const length = view.getUint16(at + 4, true);
       const kind = file[at + 6] as number;
       const next = at + recordHeadBytes + length;

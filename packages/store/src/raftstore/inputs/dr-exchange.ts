@@ -53,7 +53,7 @@ export class DrExchange {
   /** One call at a time, so that orders arrive in sequence. */
   async #run(): Promise<void> {
     const { runtime, centres, pd, drChecks } = this.#uses;
-    for (let isNew = false; ; ) {
+    for (let isNew = false; ;) {
       if (!isNew) await runtime.world.clock.sleep(intervalsMs[centres.order.phase], runtime.signal);
       const askedAtMs = runtime.world.clock.monotonicMs();
       // Without an answer the last order stays in force. The store heartbeat logs that the placement driver is unreachable.

@@ -117,7 +117,7 @@ export async function writeChunks(file: DiskFile, regionId: number, chunks: Asyn
 
 /** The pairs of a file, one chunk at a time. */
 export async function* readChunks(file: DiskFile, region: Region): AsyncGenerator<EngineWrite[], void, void> {
-  for (let at = 0; ; ) {
+  for (let at = 0; ;) {
     const head = await file.read(at, 4);
     if (head.length < 4) throw raftstoreErrors.snapshotDamaged([region.id]);
     const length = new DataView(head.buffer, head.byteOffset).getUint32(0, true);

@@ -503,17 +503,7 @@ const fastestRate = 1.15;
 
 /** `move`: the placement driver takes the next step of moving a replica to another store. */
 export type HarmKind =
-  | "move"
-  | "drift"
-  | "bounce"
-  | "isolate"
-  | "crash"
-  | "partition"
-  | "split"
-  | "transfer"
-  | "member"
-  | "merge"
-  | "consistency";
+  "move" | "drift" | "bounce" | "isolate" | "crash" | "partition" | "split" | "transfer" | "member" | "merge" | "consistency";
 
 /** Runs the given number of rounds of 50 virtual ms, then settles. */
 export async function storm(

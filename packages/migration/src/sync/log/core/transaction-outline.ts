@@ -84,7 +84,7 @@ function addRange(ranges: Ranges, from: number, to: number): void {
 }
 
 function includes(ranges: Ranges, number: number): boolean {
-  for (let low = 0, high = ranges.length; low < high; ) {
+  for (let low = 0, high = ranges.length; low < high;) {
     const middle = (low + high) >>> 1;
     const { from, to } = ranges[middle] as Ranges[number];
     if (number < from) high = middle;

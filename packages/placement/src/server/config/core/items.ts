@@ -9,17 +9,7 @@
 export const initialSchedulerTypes: readonly string[] = ["balance-region", "balance-leader", "hot-region"];
 
 export type ItemType =
-  | "u64"
-  | "int"
-  | "float"
-  | "bool"
-  | "duration"
-  | "text"
-  | "list"
-  | "storeLimits"
-  | "schedulers"
-  | "payload"
-  | "jsonBool";
+  "u64" | "int" | "float" | "bool" | "duration" | "text" | "list" | "storeLimits" | "schedulers" | "payload" | "jsonBool";
 
 export interface Item<T extends ItemType = ItemType> {
   readonly type: T;
