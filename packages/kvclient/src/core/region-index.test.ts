@@ -59,10 +59,10 @@ describe("an update to a range", () => {
   });
 });
 
-test("ranges never overlap, whatever comes in", () => {
+test("ranges never overlap, whatever comes in", async () => {
   const key = fc.uint8Array({ maxLength: 2, max: 5 });
   const fact = fc.record({ id: fc.nat({ max: 5 }), a: key, b: key, version: fc.nat({ max: 5 }) });
-  fc.assert(
+  await fc.assert(
     fc.property(fc.array(fact, { maxLength: 30 }), key, (facts, looked) => {
       const index = new RegionIndex();
       const put = facts.flatMap(({ id, a, b, version }) => {

@@ -79,7 +79,7 @@ function withPatterns(where: string, compile: () => unknown): void {
     try {
       compile();
     } catch (error) {
-      if (error instanceof PatternError) throw new RangeError(error.message);
+      if (error instanceof PatternError) throw new RangeError(error.message, { cause: error });
       throw error;
     }
   });

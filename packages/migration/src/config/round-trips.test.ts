@@ -162,8 +162,8 @@ const plain = (value: unknown): unknown =>
 const all = seeds({ fixed: 1, fresh: 0.2 });
 const sent = <T>(value: T): T => JSON.parse(JSON.stringify(value)) as T;
 
-test.each(all)("tasks, seed %i", (seed) => {
-  fc.assert(
+test.each(all)("tasks, seed %i", async (seed) => {
+  await fc.assert(
     fc.property(task, source, (yaml, first) => {
       const sources = new Map([parseSource(first), parseSource("{source-id: s-1, from: {host: h}}")].map((each) => [each.sourceId, each]));
       const open = (text: string) => makeSubtasks(parseTask(text), sources);
@@ -186,8 +186,8 @@ test.each(all)("tasks, seed %i", (seed) => {
   );
 });
 
-test.each(all)("sources, seed %i", (seed) => {
-  fc.assert(
+test.each(all)("sources, seed %i", async (seed) => {
+  await fc.assert(
     fc.property(source, (yaml) => {
       const config = parseSource(yaml);
       const same = (other: unknown) => expect(plain(other)).toEqual(plain(config));

@@ -64,7 +64,7 @@ describe("MySQL", () => {
     expect(set.has(a, 6n)).toBe(false);
   });
 
-  test("union, subtract and contains agree with sets of numbers", () => {
+  test("union, subtract and contains agree with sets of numbers", async () => {
     const numbers = fc.uniqueArray(fc.record({ source: fc.constantFrom(a, b, `${a}:tag`), number: fc.bigInt(1n, 40n) }), {
       selector: ({ source, number }) => `${source}:${number}`,
       maxLength: 60,
@@ -73,7 +73,7 @@ describe("MySQL", () => {
       items.reduce((set, { source, number }) => set.addNumber(source, number), new MysqlGtidSet());
     const textOf = (items: readonly { source: string; number: bigint }[]) =>
       setOf([...items].sort((x, y) => Number(x.number - y.number))).toString();
-    fc.assert(
+    await fc.assert(
       fc.property(numbers, numbers, (left, right) => {
         const has = (items: typeof left, item: (typeof left)[number]) =>
           items.some(({ source, number }) => source === item.source && number === item.number);

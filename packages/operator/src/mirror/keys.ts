@@ -23,7 +23,7 @@ export interface Key {
 
 function keyOf(key: KeyObject): Key {
   const isPrivate = key.type === "private";
-  const pem = (isPrivate ? createPublicKey(key) : key).export({ type: "spki", format: "pem" }).toString();
+  const pem = (isPrivate ? createPublicKey(key) : key).export({ type: "spki", format: "pem" });
   const half = { ...algorithm, keyval: { public: pem } };
   return { id: sha256Of(canonicalJson(half)), public: half, private: isPrivate ? key : null };
 }
@@ -51,7 +51,7 @@ export async function readPrivateKeys(disk: Disk, folder: string): Promise<Key[]
 export function writeKey(disk: Disk, path: string, key: Key): Promise<void> {
   if (key.private === null) return writeText(disk, path, `${canonicalJson(key.public)}\n`);
   // TiUP stores PKCS #1 under the label of PKCS #8.
-  const pem = key.private.export({ type: "pkcs1", format: "pem" }).toString().replaceAll("RSA PRIVATE", "PRIVATE");
+  const pem = key.private.export({ type: "pkcs1", format: "pem" }).replaceAll("RSA PRIVATE", "PRIVATE");
   return writeText(disk, path, `${canonicalJson({ ...algorithm, keyval: { private: pem } })}\n`, 0o600);
 }
 

@@ -78,8 +78,8 @@ const all: fc.Arbitrary<All> = fc.record({
   q: fc.array(data),
 });
 
-test("messages round-trip", () => {
-  fc.assert(
+test("messages round-trip", async () => {
+  await fc.assert(
     fc.property(all, (value) => {
       // Minus zero is a zero, and zeros are not sent.
       expect(All.decode(All.encode(value))).toEqual({ ...value, g: value.g === 0 ? 0 : value.g });
@@ -87,8 +87,8 @@ test("messages round-trip", () => {
   );
 });
 
-test("interoperates with another implementation in both directions", () => {
-  fc.assert(
+test("interoperates with another implementation in both directions", async () => {
+  await fc.assert(
     fc.property(all, (value) => {
       const theirs = reference.decode(All.encode(value));
       expect(All.decode(reference.encode(theirs).finish())).toEqual({ ...value, g: value.g === 0 ? 0 : value.g });
@@ -204,8 +204,8 @@ describe("a choice", () => {
 });
 
 describe("hostile bytes", () => {
-  test("any bytes give a message or a coded error", () => {
-    fc.assert(
+  test("any bytes give a message or a coded error", async () => {
+    await fc.assert(
       fc.property(fc.uint8Array({ maxLength: 300 }), (bytes) => {
         try {
           All.decode(bytes);
@@ -217,8 +217,8 @@ describe("hostile bytes", () => {
     );
   });
 
-  test("a message that is cut gives a shorter message or a coded error", () => {
-    fc.assert(
+  test("a message that is cut gives a shorter message or a coded error", async () => {
+    await fc.assert(
       fc.property(all, fc.nat(), (value, cut) => {
         const bytes = All.encode(value);
         try {

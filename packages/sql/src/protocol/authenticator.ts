@@ -66,7 +66,7 @@ export class Authenticator {
     const needsKey = answer.length === 1 && answer[0] === publicKeyWanted;
     // MariaDB's client does this when it would have liked TLS, even if it did not get it.
     if (!needsKey && answer.length < keyBytes) throw accountErrors.passwordInClear();
-    const encrypted = needsKey ? await ask(exchange, `\x01${publicKey.export({ type: "spki", format: "pem" }).toString()}`) : answer;
+    const encrypted = needsKey ? await ask(exchange, `\x01${publicKey.export({ type: "spki", format: "pem" })}`) : answer;
     try {
       return xor(privateDecrypt({ key: privateKey, padding: constants.RSA_PKCS1_OAEP_PADDING }, encrypted), exchange.nonce);
     } catch {
