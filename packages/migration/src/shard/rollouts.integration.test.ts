@@ -226,6 +226,8 @@ describe.each(["optimistic", "pessimistic"] as const)("%s", (shardMode) => {
     ["TRUNCATE s1.t; DROP TABLE s2.t", 36140],
     ["DROP TABLE s2.t; TRUNCATE s1.t", 36140],
     ["DROP TABLE s1.t; DROP TABLE s2.t", null],
+    ["DROP TABLE s1.t; RENAME TABLE s2.t TO s1.t", null],
+    ["TRUNCATE s1.t; CREATE DATABASE away; RENAME TABLE s2.t TO away.t; DROP DATABASE away", 36140],
   ])("an incremental task that starts before %s keeps the merged rows", async (history, code) => {
     await rollOut("CREATE TABLE t (id INT PRIMARY KEY); INSERT t VALUES (#)", "DO 0");
     await target.sql("DROP DATABASE dm_meta");
@@ -236,6 +238,24 @@ describe.each(["optimistic", "pessimistic"] as const)("%s", (shardMode) => {
     await expectSources(world, config, [config.sourceId], never);
     await (code === null ? catchUp(config) : expect(catchUp(config)).rejects.toMatchObject({ code }));
     expect(await target.sql("SELECT id FROM s.t")).toHaveLength(2);
+  });
+
+  test.each([
+    ["t*", "DROP TABLE s1.t", null, 2],
+    ["t*", "TRUNCATE s1.t", 36140, 2],
+    ["t", "TRUNCATE s1.t", null, 0],
+  ])("with a route for %s, rows from before the task meet %s", async (tablePattern, statement, code, rowsLeft) => {
+    await rollOut("CREATE TABLE t (id INT PRIMARY KEY); INSERT t VALUES (#)", "DO 0");
+    await target.sql("DROP DATABASE dm_meta");
+    await source.sql("DROP TABLE s2.t");
+    const [end] = await source.sql("SHOW MASTER STATUS");
+    await source.sql(statement);
+    const meta = { binlogName: end?.["File"] ?? "", binlogPos: Number(end?.["Position"]), binlogGtid: "" };
+    const routes = [{ schemaPattern: "s1", tablePattern, targetSchema: "s", targetTable: "t", ...extracts }];
+    const config = testSubtask(source, target, { ...merging, routes, shardMode, meta });
+    await expectSources(world, config, [config.sourceId], never);
+    await (code === null ? catchUp(config) : expect(catchUp(config)).rejects.toMatchObject({ code }));
+    expect(await target.sql("SELECT id FROM s.t")).toHaveLength(rowsLeft);
   });
 
   test("a shard that is copied under two names stops the task", async () => {

@@ -4,22 +4,27 @@ import { formatPosition, type Position, parsePosition, type ReferencesSpec, type
 import type { SubtaskConfig } from "../config/subtask-config.ts";
 import { dmErrors } from "../errors.ts";
 import { hasOtherExtracts } from "../extracted/others-rows.ts";
+import { isPlainName } from "../filter/core/name-pattern.ts";
 import type { OnlineDdl } from "../filter/core/online-ddl.ts";
 import type { Router } from "../filter/core/router.ts";
+import { hasRows } from "../live/servers.ts";
 import type { Operators } from "../sync/core/operators.ts";
 import type { EventPlace, LogOrder } from "../sync/log/core/log-order.ts";
 import type { NetChanges } from "../sync/rows/core/net-changes.ts";
 import { keyOf } from "../sync/rows/core/table-key.ts";
 import type { Tables } from "../sync/tables/tables.ts";
 import type { CheckpointStore } from "../target/checkpoint-store.ts";
+import { bytesOf } from "../target/core/meta-tables.ts";
 import type { Target } from "../target/target.ts";
 import type { SyncStatus } from "../unit.ts";
 import { type Answer, admit, ask, enrol, finish, type Question, withdraw } from "./core/ask.ts";
 import { joinedByCascades } from "./core/cascades.ts";
 import { type Circle, runEarly } from "./core/circles.ts";
-import { type Group, type Member, type Shard, shardName, type TableRef, textOf, withoutMembers } from "./core/group.ts";
+import { shardsSince } from "./core/former-shards.ts";
+import { type Group, type Member, type Shard, shardName, type TableRef, tableName, textOf, withoutMembers } from "./core/group.ts";
 import { type Cause, Holds } from "./core/holds.ts";
 import { inPortions } from "./core/key-values.ts";
+import { refOf } from "./core/parts.ts";
 import { replicatedKeys } from "./core/replicated-keys.ts";
 import { structureOf } from "./core/structure.ts";
 import { noWaits, stillWaiting, type Waits, waitsOf } from "./core/waits.ts";
@@ -102,14 +107,35 @@ export class SourceShards {
       const target = this.targetOf(refOf((found[0] as (typeof starting)[number]).definition));
       await this.#update(target, (group) => ({ group: found.reduce(add, group) }));
     }
-    // Their rows may be in the target too, so no other shard may empty or drop its table.
-    const dropped = (await tables.droppedSince(signal)).map(refOf);
-    for (const found of Map.groupBy(dropped, (table) => refKey(this.targetOf(table))).values())
-      await this.#update(this.targetOf(found[0] as TableRef), (group) => {
-        const shards = new Set([...group.members, ...found.map((table) => this.#shard(table))].map(shardName));
-        return { group: { ...group, isMerged: group.isMerged || shards.size > 1 } };
-      });
+    await this.#markMerged(
+      tables,
+      starting.map(({ definition }) => refOf(definition)),
+      signal,
+    );
     await this.#store.setSource(this.#source, "enrolled");
+  }
+
+  /** The rows of shards that are gone may be in the target too, so the last one must not empty or drop its table. */
+  async #markMerged(tables: Tables, present: readonly TableRef[], signal: AbortSignal): Promise<void> {
+    const groupOf = (table: TableRef) => (tables.isWanted(table.schema, table.table) ? refKey(this.targetOf(table)) : null);
+    const known = shardsSince(await tables.changesSinceStart(signal), present, groupOf);
+    for (const found of Map.groupBy(known, groupOf).values()) {
+      const first = found[0] as TableRef;
+      const isMerged = new Set(found.map(refKey)).size > 1 || (await this.#mayHaveEarlierShards(tables, first, signal));
+      if (!isMerged && this.member(first) !== undefined) continue;
+      await this.#update(this.targetOf(first), (group) => ({
+        group: { ...group, isMerged: group.isMerged || isMerged || group.members.some(({ source }) => source !== this.#source) },
+      }));
+    }
+  }
+
+  /** Nothing tells where rows from before the task came from, unless the route extracts a value. One that names many tables suggests it. */
+  async #mayHaveEarlierShards(tables: Tables, { schema, table }: TableRef, signal: AbortSignal): Promise<boolean> {
+    const { router, target } = this.#options;
+    const [rule, route] = [router.ruleOf(schema, table), router.route(schema, table)];
+    if (rule === null || rule.targetTable === "" || route.extracted.length > 0) return false;
+    if ((isPlainName(rule.schemaPattern) && isPlainName(rule.tablePattern)) || tables.hasOnlyCopiedRows(schema, table)) return false;
+    return await hasRows(target, bytesOf(tableName(route)), signal);
   }
 
   get isPessimistic(): boolean {
@@ -345,4 +371,3 @@ export class SourceShards {
 }
 
 const refKey = ({ schema, table }: TableRef): string => keyOf(schema, table);
-const refOf = ({ schema, name }: Pick<TableDefinition, "schema" | "name">): TableRef => ({ schema, table: name });

@@ -4,6 +4,7 @@ import {
   type Connection,
   columnType,
   createRowDecoder,
+  type DdlStatement,
   dialectOf,
   hasHiddenPeriod,
   isRowEnd,
@@ -195,6 +196,11 @@ export class Tables {
     return { isTargetOurs, hadRows };
   }
 
+  /** Whether the copy found the target's table empty, or made it. */
+  hasOnlyCopiedRows(schema: string, table: string): boolean {
+    return this.#options.copy?.table(schema, table)?.definition != null && !this.originOf(schema, table).hadRows;
+  }
+
   /** The tables of this schema that the copy or replication has met. After a copy these are all, unless the copy was told to omit some. */
   seenIn(schema: string): { readonly names: readonly string[]; readonly isComplete: boolean } {
     const { copy, saved, tracker } = this.#options;
@@ -261,14 +267,10 @@ export class Tables {
     return found;
   }
 
-  /** The migrated tables that the source has dropped since the start, so that `starting` may lack them. A copy's list has them all. */
-  async droppedSince(signal: AbortSignal): Promise<PlaceName[]> {
+  /** What the source has done to its tables since the start, so that `starting` may lack some. Empty if that is a copy's list. */
+  async changesSinceStart(signal: AbortSignal): Promise<DdlStatement[]> {
     const { copy, saved, pending } = this.#options;
-    if (saved.size === 0 && copy?.tables !== undefined) return [];
-    return (await pending.list(signal))
-      .flatMap((statement) => (statement.kind === "dropTables" ? statement.tables : []))
-      .map(({ schema = "", name }) => ({ schema, name }))
-      .filter(({ schema, name }) => this.isWanted(schema, name));
+    return saved.size === 0 && copy?.tables !== undefined ? [] : await pending.list(signal);
   }
 
   /**
