@@ -28,6 +28,7 @@ export async function openSql(endpoint: SqlEndpoint, options: { readonly databas
     ...(options.database === undefined ? {} : { database: options.database }),
     charset: "utf8mb4",
     multipleStatements: true,
+    allowPublicKeyRetrieval: true,
     connectTimeout: 10_000,
     maxPreparedStatements: 1, // none are prepared, and the default cache is slow to allocate
     // Otherwise a statement waits for hours if the server gave up the connection during a partition.

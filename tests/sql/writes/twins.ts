@@ -34,6 +34,7 @@ async function connect({ host, port, user, password }: SqlEndpoint): Promise<Con
     host,
     port,
     user,
+    allowPublicKeyRetrieval: true,
     password,
     flags: ["-FOUND_ROWS"],
     rowsAsArray: true,

@@ -75,6 +75,8 @@ export async function authenticate(world: World, endpoint: MysqlEndpoint, signal
     charset: "UTF8MB4_GENERAL_CI",
     flags,
     authPlugins: authPlugins(world, endpoint, endpoint.password.reveal()),
+    // Without TLS, MySQL's default accounts cannot log in otherwise.
+    allowPublicKeyRetrieval: true,
     connectTimeout: 0,
     // mysql2 prepares none, but would allocate a cache for 16,000 with every connection.
     maxPreparedStatements: 1,
