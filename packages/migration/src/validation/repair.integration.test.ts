@@ -132,7 +132,9 @@ describe("rows that only the target has", () => {
     await synced(task.running, config);
 
     const { plan } = await repair(task, { allRows: true, apply: "" }, never);
-    expect(await repair(task, { allRows: true, apply: plan }, never)).toMatchObject({ remaining: [] });
+    const { lines, remaining } = await repair(task, { allRows: true, apply: plan }, never);
+    expect(lines.join("\n")).toMatch(/delete 1, insert 1, overwrite 2[^]*id="7".*only in the target/);
+    expect(remaining).toEqual([]);
     expect((await target.sql("SELECT note FROM d.t ORDER BY id")).map(({ note }) => note)).toEqual(["1", "2", null]);
   });
 

@@ -6,7 +6,7 @@
  */
 import { hexDigest } from "@skein/base";
 import { openConnection } from "@skein/mysql";
-import { describeDifference } from "../compare/core/rows.ts";
+import { describeDifference, rowByRow } from "../compare/core/rows.ts";
 import { readKeptRows, settleWithoutExtraRows } from "../compare/extra-rows.ts";
 import type { Confirmed, LiveComparison } from "../compare/live-comparison.ts";
 import type { Servers } from "../compare/servers.ts";
@@ -60,16 +60,17 @@ export async function repair(task: RunningTask, request: RepairRequest, signal: 
   ];
   const planned = live.confirmed
     .filter(({ pairing }) => isWanted(pairing.id))
-    .toSorted((a, b) => (identityOf(a) < identityOf(b) ? -1 : 1))
+    .toSorted((a, b) => (placeOf(a) < placeOf(b) ? -1 : 1))
     .slice(0, planRowsMax);
-  const plan = planned.length === 0 ? "" : hexDigest("sha256", Buffer.from(planned.map(identityOf).join("\n"))).slice(0, 12);
-  const lines = describePlan(planned);
+  const rows = planned.flatMap((each) => rowByRow(each.table, each.difference).map((difference) => ({ ...each, difference })));
+  const plan = planned.length === 0 ? "" : hexDigest("sha256", Buffer.from(rows.map(stepOf).toSorted().join("\n"))).slice(0, 12);
+  const lines = describePlan(rows);
   // A warning's table may have been renamed or have passed its rows on, so only the whole task can prove it wrong.
   const clearIfEqual = async () => (request.allRows && remaining([]).length === 0 ? await warnings.clear() : []);
   if (request.apply === "") return { plan, lines, repaired: 0, remaining: remaining(planned), cleared: await clearIfEqual() };
   if (request.apply !== plan) throw dmErrors.repairPlanChanged([]);
 
-  await write(task, servers, live, planned, signal);
+  await write(task, servers, live, rows, signal);
   for (const { pairing, difference } of planned) live.tables.get(pairing.id)?.ledger.change(difference.key, "update");
   await settle(live, drained, signal);
   for (const config of task.subtasks) {
@@ -79,7 +80,7 @@ export async function repair(task: RunningTask, request: RepairRequest, signal: 
   return {
     plan,
     lines,
-    repaired: verbs.reduce((sum, verb) => sum + rowCount(planned, verb), 0),
+    repaired: verbs.reduce((sum, verb) => sum + rowCount(rows, verb), 0),
     remaining: remaining([]),
     cleared: await clearIfEqual(),
   };
@@ -128,11 +129,11 @@ async function write({ world }: RunningTask, servers: Servers, live: LiveCompari
   await target.execute("COMMIT", signal);
 }
 
-const identityOf = ({ pairing, table, difference }: Confirmed) =>
-  `${pairing.id} ${difference.key} ${Object.values(repairedRows(table, difference)).join()}`;
+const placeOf = ({ pairing, difference }: Confirmed) => `${pairing.id} ${difference.key}`;
+const stepOf = (row: Confirmed) => `${placeOf(row)} ${Object.values(repairedRows(row.difference)).join()}`;
 
 const rowCount = (planned: readonly Confirmed[], verb: (typeof verbs)[number]) =>
-  planned.reduce((sum, { table, difference }) => sum + repairedRows(table, difference)[verb], 0);
+  planned.reduce((sum, { difference }) => sum + repairedRows(difference)[verb], 0);
 
 function describePlan(planned: readonly Confirmed[]): string[] {
   return [...Map.groupBy(planned, ({ pairing }) => pairing.id)].flatMap(([id, rows]) => {

@@ -50,7 +50,7 @@ export function rowKey(table: ComparedTable, row: TextRow): RowKey {
   return JSON.stringify(table.key.map((at) => normalized(table, at, row[at] ?? null)));
 }
 
-export const identityOf = (table: ComparedTable, { row }: CountedRow) =>
+const identityOf = (table: ComparedTable, { row }: CountedRow) =>
   JSON.stringify(table.identity.map((at) => normalized(table, at, row[at] ?? null)));
 
 /** Of the rows that share a key, the target's may be other states of the sources' rows, or rows of its own. */
@@ -58,6 +58,19 @@ export function splitTarget(table: ComparedTable, { source, target }: Difference
   const known = new Set(source.map((each) => identityOf(table, each)));
   const isChanged = (each: CountedRow) => known.has(identityOf(table, each));
   return { changed: target.filter(isChanged), extra: target.filter((each) => !isChanged(each)) };
+}
+
+/** Cuts a difference into one for each row, with its other state if it has one. */
+export function rowByRow(table: ComparedTable, difference: Difference): Difference[] {
+  const { key, source, target } = difference;
+  // Alone under their key, they are taken for one row unless a unique key says otherwise.
+  const mayBeOne = table.isKeyUnique || table.identity.length === table.columns.length;
+  if (mayBeOne && source.length <= 1 && target.length <= 1) return [difference];
+  return [...Map.groupBy([...source, ...target], (row) => identityOf(table, row)).values()].map((rows) => ({
+    key,
+    source: rows.filter(({ side }) => side !== targetSide),
+    target: rows.filter(({ side }) => side === targetSide),
+  }));
 }
 
 /** `values` are those of the key's columns alone. */
@@ -77,17 +90,15 @@ export function readableRow(table: ComparedTable, row: TextRow | undefined): (st
   return row === undefined ? [] : table.columns.map((column, at) => readable(column, row[at] ?? null, storedLengthMax));
 }
 
-/** One line, such as `id="7": different: price is "2.50" in the source and "2.00" in the target`. */
-export function describeDifference(table: ComparedTable, difference: Difference): string {
+/** One line about its first row, such as `id="7": different: price is "2.50" in the source and "2.00" in the target`. */
+export function describeDifference(table: ComparedTable, whole: Difference): string {
+  const [difference = whole] = rowByRow(table, whole);
   const [source] = difference.source;
-  // Without a unique key, any row of the target may be the changed one.
-  const hasIdentity = source !== undefined && table.identity.length < table.columns.length;
-  const target = difference.target.find((each) => !hasIdentity || identityOf(table, each) === identityOf(table, source));
-  const kind = kindOf({ ...difference, target: target === undefined ? [] : [target] });
+  const [target] = difference.target;
   const { row, copies } = (source ?? target) as CountedRow;
   const shown = (of: TextRow, at: number) => JSON.stringify(readable(table.columns[at] as ComparedColumn, of[at] ?? null, shownLengthMax));
   const naming = table.isKeyUnique ? table.key : [...table.columns.keys()];
-  const head = `${naming.map((at) => `${table.columns[at]?.name}=${shown(row, at)}`).join(", ")}: ${kind}`;
+  const head = `${naming.map((at) => `${table.columns[at]?.name}=${shown(row, at)}`).join(", ")}: ${kindOf(difference)}`;
   if (source === undefined || target === undefined) return copies === 1 ? head : `${head} (${copies} copies)`;
   // A repair of the other columns may correct the generated ones too.
   const note = isOnlyComputed(table, difference) ? ", which computes it, so a repair cannot set it" : "";

@@ -2,15 +2,7 @@
 import { type ByteString, exactJsonSql, hasJsonMarks, markJson, quoteByteString } from "@skein/mysql";
 import type { ComparedTable } from "../../compare/core/compared-table.ts";
 import { hasKey } from "../../compare/core/conditions.ts";
-import {
-  type CountedRow,
-  type Difference,
-  identityOf,
-  type RowKey,
-  splitTarget,
-  type TextRow,
-  targetSide,
-} from "../../compare/core/rows.ts";
+import type { CountedRow, Difference, RowKey, TextRow } from "../../compare/core/rows.ts";
 import { tableKind } from "../../copy/core/row-rules.ts";
 import { takesSameValues } from "../../target/core/strictness.ts";
 
@@ -23,31 +15,22 @@ export interface RepairStatement {
   readonly isStrict: boolean;
 }
 
-/** Without a unique key to look rows up by, one difference may stand for many rows. */
-export function repairedRows(table: ComparedTable, difference: Difference): Readonly<Record<"delete" | "insert" | "overwrite", number>> {
+interface RowRepair {
+  readonly table: ComparedTable;
+  /** Of one row: see `rowByRow`. */
+  readonly difference: Difference;
+}
+
+export function repairedRows({ source, target }: Difference): Readonly<Record<"delete" | "insert" | "overwrite", number>> {
   const count = (rows: readonly CountedRow[]) => rows.reduce((sum, { copies }) => sum + copies, 0);
-  const [wanted, present] = [count(difference.source), count(difference.target)];
-  const overwrite = Math.min(wanted, count(splitTarget(table, difference).changed));
-  return { delete: present - overwrite, insert: wanted - overwrite, overwrite };
+  const overwrite = Math.min(count(source), count(target));
+  return { delete: count(target) - overwrite, insert: count(source) - overwrite, overwrite };
 }
 
 /** Deletes come first: they free unique values that other rows need. */
-export function repairStatements(found: readonly { readonly table: ComparedTable; readonly difference: Difference }[]): RepairStatement[] {
-  const all = found.flatMap(({ table, difference }) => rowByRow(table, difference).flatMap((each) => statementsFor(table, each)));
+export function repairStatements(repairs: readonly RowRepair[]): RepairStatement[] {
+  const all = repairs.flatMap(({ table, difference }) => statementsFor(table, difference));
   return (["delete", "update", "insert"] as const).flatMap((wanted) => all.filter(({ kind }) => kind === wanted));
-}
-
-/** Pairs each row with its other state, so that it keeps the columns that only the target has. */
-function rowByRow(table: ComparedTable, difference: Difference): Difference[] {
-  const { key, source, target } = difference;
-  const isPair = table.isKeyUnique && source.length === 1 && target.length === 1;
-  if (isPair || table.identity.length === table.columns.length) return [difference];
-  const rows = Map.groupBy([...source, ...target], (row) => identityOf(table, row));
-  return [...rows.values()].map((some) => ({
-    key,
-    source: some.filter(({ side }) => side !== targetSide),
-    target: some.filter(({ side }) => side === targetSide),
-  }));
 }
 
 function statementsFor(table: ComparedTable, { key, source, target }: Difference): RepairStatement[] {
