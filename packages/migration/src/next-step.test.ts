@@ -48,3 +48,7 @@ test("a copy that loses its source resumes automatically, unlike other failed co
   expect(isResumable(withNextStep(dmErrors.dumpRun([cut.message], cut)))).toBe(true);
   expect(isResumable(withNextStep(dmErrors.dumpRun(["unknown flag"])))).toBe(false);
 });
+
+test("a target that is past its end is left paused", () => {
+  expect(isResumable(dmErrors.untilPassed(["2026-01-31 18:00:00", "(bin.000002, 4)"]))).toBe(false);
+});

@@ -33,6 +33,7 @@ export const liveErrors = {
     38155,
     (text: string, position: string) => `the target is past --until ${text}: it has changes up to ${position}`,
     "Please choose a later end with `update-task --until`, or remove it with `--until none`.",
+    { mayHeal: false },
   ),
   addedTableLost: syncUnit(
     38156,
