@@ -84,6 +84,7 @@ export { ignoresForeignKeys, isUnique } from "./core/table.ts";
 export {
   familyFacts,
   isBytesType,
+  isExactNumberType,
   isIntegerType,
   isKeptAsBlob,
   isLargeType,

@@ -68,9 +68,10 @@ export async function visibleRole(connection: Connection, signal: AbortSignal): 
   }
 }
 
-/** Whether a replica may still log changes that its primary has committed already. True if the account may not ask how far it is. */
+/** Whether a replica may still log changes that its primary has committed already. True if it is known to be one, but not how far it is. */
 export async function mayLag(server: Connection, signal: AbortSignal): Promise<boolean> {
-  if ((await visibleRole(server, signal)) !== "receiving") return false;
+  // In MariaDB the question needs a privilege that only a replica's account is asked to have.
+  if (server.flavor === "mariadb" && (await visibleRole(server, signal)) !== "receiving") return false;
   try {
     const status = server.flavor === "mariadb" ? server.query("SHOW ALL SLAVES STATUS", signal) : mysqlReplicaStatus(server, signal);
     const { columns, rows } = await status;
@@ -79,7 +80,7 @@ export async function mayLag(server: Connection, signal: AbortSignal): Promise<b
     );
     return rows.some((row) => row[running] === "Yes" && row[behind] !== "0");
   } catch (error) {
-    if (error instanceof MysqlServerError) return true;
+    if (error instanceof MysqlServerError) return server.flavor === "mariadb";
     throw error;
   }
 }

@@ -144,6 +144,11 @@ export function isIntegerType(name: TypeName): boolean {
   return typeFacts[name].bits !== undefined;
 }
 
+/** The integer types and DECIMAL, which servers compare digit by digit. */
+export function isExactNumberType(name: TypeName): boolean {
+  return isIntegerType(name) || name === "decimal";
+}
+
 /** CHAR, VARCHAR and the TEXT types. */
 export function isTextType(name: TypeName): boolean {
   return typeFacts[name].family === "text";

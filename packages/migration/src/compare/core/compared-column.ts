@@ -7,7 +7,7 @@ import {
   type ColumnType,
   decodeText,
   familyFacts,
-  isIntegerType,
+  isExactNumberType,
   quoteByteString,
   typeFacts,
   type Value,
@@ -78,7 +78,7 @@ function text(charset: string): ColumnForm {
 
 const exactNumber: ColumnForm = {
   ...bytes,
-  select: (sql, { name, zerofill }) => (zerofill !== true && (isIntegerType(name) || name === "decimal") ? sql : `${sql}+0`),
+  select: (sql, { name, zerofill }) => (zerofill !== true && isExactNumberType(name) ? sql : `${sql}+0`),
   literal: (value) => (plainNumber.test(value) ? value : quoteByteString(value)),
   charset: "ascii",
 };

@@ -4,17 +4,12 @@
  */
 import {
   type ByteString,
-  type ColumnDefinition,
-  type ColumnType,
   type Connection,
   type ExecuteResult,
   findColumn,
-  isIntegerType,
-  isTextOrBytesType,
   isUnique,
   type MysqlServerError,
   parseTextRow,
-  quoteByteString,
   quoteTable,
   type RowPacketBatch,
 } from "@skein/mysql";
@@ -25,6 +20,7 @@ import { isIdOfAny } from "../../live/saved-scopes.ts";
 import { inPortions, type KeyValues, keyCondition } from "../../shard/core/key-values.ts";
 import { KeyCollisions, protectsShards, type RoutedShard } from "../../shard/key-collisions.ts";
 import { textLiteral, textOf } from "../../target/core/meta-tables.ts";
+import { literalOfOtherKind } from "../../target/core/string-forms.ts";
 import { storeWarning } from "../../target/row-warning-store.ts";
 import type { Target, TransactionOptions } from "../../target/target.ts";
 import { duplicateIn, Overtaken } from "../../target/target-errors.ts";
@@ -120,14 +116,6 @@ async function absentSources(run: CopyRun, { route }: CopyTable, subtasks: reado
   return writers.filter((id) => !isIdOfAny(subtasks, id));
 }
 
-/** A number for a number and a text for a text in the target, where rows are deleted by it: servers compare the two as doubles. */
-function keyLiteral(own: ColumnDefinition, { type: there }: ColumnDefinition, value: ByteString): ByteString {
-  const isExact = ({ name }: ColumnType) => isIntegerType(name) || name === "decimal";
-  if (isExact(there) && /^-?\d+(?:\.\d+)?$/.test(value)) return value;
-  const isNumber = isExact(own.type) || own.type.name === "bit";
-  return isNumber && isTextOrBytesType(there.name) ? `_ascii${quoteByteString(value)}` : boundLiteral(own, value);
-}
-
 /** The rows' values of each unique key of the target. Keys that the target computes are left to its refusal. */
 function keysIn(batch: RowPacketBatch, { definition, columns }: TargetTablePlace, { extracted }: Route): KeyValues[] {
   const rows = batch.starts.map((start, at) => parseTextRow(batch.bytes, start, batch.ends[at] as number, batch.columns.length, "latin1"));
@@ -137,8 +125,9 @@ function keysIn(batch: RowPacketBatch, { definition, columns }: TargetTablePlace
     const field = columns.fields.findIndex((column) => column?.name.toLowerCase() === name?.toLowerCase());
     const column = columns.fields[field];
     if (name === null || column === null || column === undefined) return null;
-    const there = findColumn(definition.columns, name) ?? column;
-    return (row) => (row[field] === null ? null : keyLiteral(column, there, row[field] as ByteString));
+    const ofOtherKind = literalOfOtherKind(column.type, (findColumn(definition.columns, name) ?? column).type);
+    const literal = (value: ByteString) => ofOtherKind?.(value) ?? boundLiteral(column, value);
+    return (row) => (row[field] === null ? null : literal(row[field] as ByteString));
   };
   return definition.indexes.filter(isUnique).flatMap(({ parts }) => {
     const readers = parts.map(({ column }) => readerOf(column));

@@ -5,7 +5,6 @@ import {
   type ColumnDefinition,
   exactJsonSql,
   hasJsonMarks,
-  isIntegerType,
   isTextOrBytesType,
   quoteByteString,
   quoteIdentifier,
@@ -20,7 +19,7 @@ import { againstDrift, mayDrift } from "../../../target/core/drifting-doubles.ts
 import { memberText } from "../../../target/core/member-text.ts";
 import { bytesOf } from "../../../target/core/meta-tables.ts";
 import { isShortYear, shortYearLiteral, wholeYear } from "../../../target/core/short-years.ts";
-import { stringForm } from "../../../target/core/string-forms.ts";
+import { literalOfOtherKind, plainDecimal, stringForm } from "../../../target/core/string-forms.ts";
 import { defaultSqlFor } from "../../core/column-defaults.ts";
 import { lacksCharset } from "../../tables/core/first-structure.ts";
 import { storedForm } from "./stored-form.ts";
@@ -76,9 +75,6 @@ export interface ColumnImage {
   readonly isLong?: boolean;
 }
 
-/** Values are decoded by the binlog's types, so a definition that is out of date does not make text safe to write without quotes. */
-const digits = /^-?\d+(?:\.\d+)?$/;
-
 export function planColumn(
   source: ColumnDefinition,
   target: ColumnDefinition | undefined,
@@ -122,14 +118,15 @@ export function planColumn(
     if (numberOf !== null) return numberOf(value);
     if (changes?.(value) === true) throw dmErrors.valueChanged([target?.name ?? source.name, shownValue(value), sourceTable]);
     if (isShort && value === 0) return shortYearLiteral(value);
-    if (typeof value === "string") return isNumber && digits.test(value) ? value : introducer + quoteByteString(value);
+    // Values are decoded by the binlog's types, so a definition that is out of date does not make text safe to write without quotes.
+    if (typeof value === "string") return isNumber && plainDecimal.test(value) ? value : introducer + quoteByteString(value);
     if (isFloat && value === 0 && Object.is(value, -0)) return "-0e0";
     if (drifts) return String(againstDrift(Number(value)));
     return String(isWidenedFloat ? Math.fround(Number(value)) : value);
   };
   // A plain literal is a binary string here, and comparing with one would leave the index of a text column unused.
   const compareWith = isText ? charsetIntroducer(source.type.charset) : introducer;
-  const isStoredAsNumber = target !== undefined && (isIntegerType(target.type.name) || target.type.name === "decimal");
+  const ofOtherKind = target === undefined ? null : literalOfOtherKind(source.type, target.type);
   const isFloat32 = source.type.name === "float";
   const comparable = (value: Value): ByteString => {
     if (value === null) return "NULL";
@@ -137,10 +134,9 @@ export function planColumn(
     if (isUnknown) refuseUnknown(label, value);
     // Servers compare a SET as a signed number.
     if (numberOf !== null && source.type.members?.includes("") === true) return String(BigInt.asIntN(64, BigInt(numberOf(value))));
-    // Servers compare a number and a text as doubles, which takes long ids for equal.
-    if (isStoredAsString && (isNumber || family === "temporal")) return `_ascii${quoteByteString(String(value))}`;
-    if (typeof value === "string")
-      return (isNumber || isStoredAsNumber) && digits.test(value) ? value : compareWith + quoteByteString(value);
+    const converted = typeof value === "string" || isNumber ? ofOtherKind?.(String(value)) : null;
+    if (converted != null) return converted;
+    if (typeof value === "string") return isNumber && plainDecimal.test(value) ? value : compareWith + quoteByteString(value);
     return String(isFloat32 ? Math.fround(Number(value)) : value);
   };
   const sqlName = quoteIdentifier(bytesOf(target?.name ?? source.name));

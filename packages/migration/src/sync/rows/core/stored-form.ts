@@ -1,5 +1,5 @@
 /** Some columns store another value than they are given, so a row is only found by what the target has made of it. */
-import { type ColumnType, isBytesType, isIntegerType, typeFacts, type Value } from "@skein/mysql";
+import { type ColumnType, isBytesType, isExactNumberType, typeFacts, type Value } from "@skein/mysql";
 import { isWideText, spaceOf } from "../../../target/core/converted-values.ts";
 import { padsOtherwise } from "../../../target/core/type-room.ts";
 
@@ -9,7 +9,7 @@ export function storedForm(own: ColumnType, there: ColumnType): ((value: Value) 
   if (there.name === "float" && family !== "float")
     return (value) => (value === null || !Number.isFinite(Math.fround(Number(value))) ? value : Math.fround(Number(value)));
   if (family === "decimal" || family === "integer") return null;
-  if (isWideText(own) && (isIntegerType(there.name) || there.name === "decimal") && family === "text")
+  if (isWideText(own) && isExactNumberType(there.name) && family === "text")
     return (value) => (typeof value === "string" ? value.replaceAll("\0", "") : value);
   if (isBytesType(own.name) && there.name === "bit")
     return (value) => (typeof value === "string" ? BigInt(`0x0${Buffer.from(value, "latin1").toString("hex")}`) : value);
