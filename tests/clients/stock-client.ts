@@ -34,7 +34,7 @@ export async function prepareClient(world: World, name: ClientName): Promise<Cli
 
 const builders: Record<ClientName, (world: World) => Promise<ClientProgram>> = {
   go: async (world) => {
-    const go = await toolchain(world, "go", "Go 1.19 or newer");
+    const go = await recentToolchain(world, "go");
     // rebuilt for each fresh checkout, so build time matters more than speed
     const lean = ["-gcflags=all=-N -l -dwarf=false", "-ldflags=-s -w"];
     await build(world, "client-go", go, ["build", ...lean, "-o", inCache("bin", "skein-client-go"), "."], "go", {
@@ -47,10 +47,7 @@ const builders: Record<ClientName, (world: World) => Promise<ClientProgram>> = {
     return { command: inCache("bin", "skein-client-go"), args: [] };
   },
   rust: async (world) => {
-    const cargo = await toolchain(world, "cargo", "Rust 1.85 or newer");
-    const { stdout } = await world.processes.run(cargo, ["--version"]);
-    const [, major = "0", minor = "0"] = /(\d+)\.(\d+)/.exec(stdout) ?? [];
-    if (Number(major) === 1 && Number(minor) < 85) throw serverErrors.programMissing([`Rust 1.85 (this is ${stdout.trim()})`]);
+    const cargo = await recentToolchain(world, "cargo");
     await build(world, "tikv-client of Rust", cargo, ["build", "--locked", "--quiet"], "rust", {
       CARGO_HOME: inCache("cargo"),
       CARGO_TARGET_DIR: inCache("rust"),
@@ -58,13 +55,14 @@ const builders: Record<ClientName, (world: World) => Promise<ClientProgram>> = {
     return { command: inCache("rust", "debug", "skein-client-rust"), args: [] };
   },
   python: async (world) => {
-    const python = await toolchain(world, "python3", "Python 3.7 to 3.11 with venv");
+    // tikv-client 0.0.4 has wheels for no later Python, and no source package
+    const python = await toolchain(world, "python3.11", "Python 3.11 for tikv-client");
     const interpreter = inCache("python", "bin", "python");
     const requirements = join(sources, "python", "requirements.txt");
     await once(world, "python", requirements, async () => {
       const made = await world.processes.run("nice", ["-n", "10", python, "-m", "venv", "--clear", inCache("python")]);
-      if (made.code !== 0) throw serverErrors.programMissing([`python3-venv (${oneLine(made.stdout + made.stderr)})`]);
-      // wheels exist only for some versions and processors, and no source package is published
+      if (made.code !== 0) throw serverErrors.programMissing([`Python 3.11 with venv (${oneLine(made.stdout + made.stderr)})`]);
+      // wheels exist only for some processors
       const install = ["-m", "pip", "install", "-q", "--only-binary=:all:", "-r", requirements];
       const { code, stderr } = await world.processes.run(interpreter, install);
       if (code !== 0) throw serverErrors.programMissing([`tikv-client 0.0.4 for this Python (${oneLine(stderr).slice(-300)})`]);
@@ -72,26 +70,15 @@ const builders: Record<ClientName, (world: World) => Promise<ClientProgram>> = {
     return { command: interpreter, args: [join(sources, "python", "client.py")] };
   },
   java: async (world) => {
-    const java = await toolchain(world, "java", "Java 11 or newer");
-    const maven = await toolchain(world, "mvn", "Maven");
-    const archives = ["tikv-client-java-3.3.5.jar", "slf4j-nop-1.7.36.jar", "slf4j-api-1.7.36.jar"].map((name) => inCache("java", name));
-    const local = `-Dmaven.repo.local=${inCache("maven")}`;
-    await once(world, "java", join(sources, "java", "pom.xml"), () =>
-      build(
-        world,
-        "tikv-client-java",
-        maven,
-        ["-q", "-B", local, "dependency:copy-dependencies", `-DoutputDirectory=${inCache("java")}`, "-Dmdep.overWriteReleases=true"],
-        "java",
-      ),
-    );
-    const classes = inCache("java", "classes");
-    const compiler = await toolchain(world, "javac", "a Java development kit");
+    const java = await recentToolchain(world, "java");
+    const archives = await fetchArchives(world, "java", join(sources, "java"));
+    const classes = inCache("java-classes");
+    const compiler = await recentToolchain(world, "javac");
     const source = join(sources, "java", "Client.java");
-    await once(world, "java-classes", source, () =>
-      build(world, "the program of Java", compiler, ["-encoding", "UTF-8", "-cp", archives.join(":"), "-d", classes, source], "java"),
+    await once(world, "java-program", source, () =>
+      build(world, "the program of Java", compiler, ["--release", "25", "-cp", archives, "-d", classes, source], "java"),
     );
-    return { command: java, args: ["-Xmx256m", "-XX:TieredStopAtLevel=1", "-cp", [classes, ...archives].join(":"), "Client"] };
+    return { command: java, args: ["-Xmx256m", "-XX:TieredStopAtLevel=1", "-cp", `${classes}:${archives}`, "Client"] };
   },
 };
 
@@ -102,6 +89,43 @@ export async function toolchain(world: World, name: string, what: string): Promi
   const installed = await findProgram(world, name);
   if (installed === null) throw serverErrors.programMissing([`${what} (${name})`]);
   return installed.command;
+}
+
+/** The oldest releases that the programs are written for. */
+const toolchains = {
+  go: { title: "Go", versionMin: "1.27", flag: "version" },
+  cargo: { title: "Rust", versionMin: "1.100", flag: "--version" },
+  python3: { title: "Python", versionMin: "3.15", flag: "--version" },
+  java: { title: "Java", versionMin: "25", flag: "-version" },
+  javac: { title: "JDK", versionMin: "25", flag: "-version" },
+  mvn: { title: "Maven", versionMin: "3.10", flag: "--version" },
+} as const;
+
+/** Throws `programMissing` for one that is too old, so that its tests are listed as not run. */
+export async function recentToolchain(world: World, name: keyof typeof toolchains): Promise<string> {
+  const { title, versionMin, flag } = toolchains[name];
+  const what = `${title} ${versionMin} or newer`;
+  const command = await toolchain(world, name, what);
+  const { stdout, stderr } = await world.processes.run(command, [flag]);
+  // Java may first print the options that it took from the environment.
+  const version = /\d+(\.\d+)*/.exec((stdout + stderr).replaceAll(/^.*Picked up .*$/gm, ""))?.[0];
+  if (version === undefined || version.localeCompare(versionMin, "en", { numeric: true }) < 0) {
+    throw serverErrors.programMissing([`${what} (${name} is ${version ?? "of an unknown version"})`]);
+  }
+  return command;
+}
+
+/** Copies the dependencies of the folder's `pom.xml` into the cache, and returns their class path. */
+export async function fetchArchives(world: World, name: string, folder: string): Promise<string> {
+  const maven = await recentToolchain(world, "mvn");
+  const archives = inCache(name);
+  await once(world, name, join(folder, "pom.xml"), async () => {
+    // earlier versions would stay on the class path
+    await world.disk.remove(archives, { recursive: true });
+    const goals = ["validate", "dependency:copy-dependencies", `-DoutputDirectory=${archives}`];
+    await build(world, `the class path of ${folder}`, maven, ["-q", "-B", `-Dmaven.repo.local=${inCache("maven")}`, ...goals], folder);
+  });
+  return join(archives, "*");
 }
 
 export async function build(

@@ -38,7 +38,7 @@ func bankChecks(endpoints []string, duration time.Duration) ([]check, error) {
 			pairs = append(pairs, each, b(strconv.Itoa(initialBalance)))
 		}
 		var err error
-		for try := 0; try < 20; try++ {
+		for range 20 {
 			if _, err = put(ctx, client, modes[0], pairs...); err == nil {
 				break
 			}
@@ -53,10 +53,8 @@ func bankChecks(endpoints []string, duration time.Duration) ([]check, error) {
 		var wait sync.WaitGroup
 		failures := make(chan error, tellers+1)
 		refused := map[string]int{}
-		for teller := 0; teller < tellers; teller++ {
-			wait.Add(1)
-			go func(teller int) {
-				defer wait.Done()
+		for teller := range tellers {
+			wait.Go(func() {
 				random := rand.New(rand.NewSource(int64(teller) + 1))
 				for number := 0; time.Now().Before(ends); number++ {
 					entry := fmt.Sprintf("%sjournal-%d-%06d", p, teller, number)
@@ -70,12 +68,10 @@ func bankChecks(endpoints []string, duration time.Duration) ([]check, error) {
 					}
 					mutex.Unlock()
 				}
-			}(teller)
+			})
 		}
 		audits, followed := 0, 0
-		wait.Add(1)
-		go func() {
-			defer wait.Done()
+		wait.Go(func() {
 			for tries := 0; time.Now().Before(ends); tries++ {
 				byFollowers := tries%4 >= 2
 				sum, err := audit(ctx, auditor, p, names, tries%2 == 0, byFollowers)
@@ -91,7 +87,7 @@ func bankChecks(endpoints []string, duration time.Duration) ([]check, error) {
 					return
 				}
 			}
-		}()
+		})
 		wait.Wait()
 		select {
 		case err := <-failures:

@@ -177,10 +177,8 @@ func rawChecks(endpoints []string) ([]check, error) {
 			}
 			var wait sync.WaitGroup
 			failures := make(chan error, 6)
-			for worker := 0; worker < 6; worker++ {
-				wait.Add(1)
-				go func() {
-					defer wait.Done()
+			for range 6 {
+				wait.Go(func() {
 					for done := 0; done < 100; {
 						old, err := atomic.Get(ctx, name("count"))
 						if err != nil {
@@ -198,7 +196,7 @@ func rawChecks(endpoints []string) ([]check, error) {
 							done++
 						}
 					}
-				}()
+				})
 			}
 			wait.Wait()
 			select {

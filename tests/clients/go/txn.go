@@ -121,7 +121,6 @@ func txnChecks(endpoints []string) ([]check, error) {
 
 	var checks []check
 	for _, m := range modes {
-		m := m
 		checks = append(checks, check{"commit: " + m.name, func(ctx context.Context) error {
 			a, c := name(m.name+"/a"), name(m.name+"/b")
 			info, err := put(ctx, client, m, a, b("1"), c, b("2"))
@@ -334,7 +333,7 @@ func txnChecks(endpoints []string) ([]check, error) {
 			return first(err1, err2, wantBytes("secondary", one, b("left")), wantBytes("primary", two, b("left")))
 		}},
 		check{"followers give what was committed before the read, and nothing that comes after it", func(ctx context.Context) error {
-			for i := 0; i < 20; i++ {
+			for i := range 20 {
 				value := b(fmt.Sprint(i))
 				if _, err := put(ctx, client, modes[i%len(modes)], name("follow"), value, name("follow/2"), value); err != nil {
 					return err
@@ -379,7 +378,7 @@ func txnChecks(endpoints []string) ([]check, error) {
 		}},
 		check{"history reads, garbage collection and safe points", func(ctx context.Context) error {
 			var at []uint64
-			for i := 0; i < 4; i++ {
+			for i := range 4 {
 				if _, err := put(ctx, client, modes[0], name("gc"), b(fmt.Sprint(i))); err != nil {
 					return err
 				}
@@ -418,12 +417,10 @@ func txnChecks(endpoints []string) ([]check, error) {
 		check{"timestamps only grow, over 20 callers", func(ctx context.Context) error {
 			var wait sync.WaitGroup
 			failures := make(chan error, 20)
-			for caller := 0; caller < 20; caller++ {
-				wait.Add(1)
-				go func() {
-					defer wait.Done()
+			for range 20 {
+				wait.Go(func() {
 					last := uint64(0)
-					for i := 0; i < 500; i++ {
+					for range 500 {
 						ts, err := client.GetTimestamp(ctx)
 						if err != nil || ts <= last {
 							failures <- fmt.Errorf("%d after %d: %v", ts, last, err)
@@ -431,7 +428,7 @@ func txnChecks(endpoints []string) ([]check, error) {
 						}
 						last = ts
 					}
-				}()
+				})
 			}
 			wait.Wait()
 			select {

@@ -1,24 +1,5 @@
-import java.nio.charset.StandardCharsets;
-import java.util.ArrayList;
-import java.util.Arrays;
-import java.util.Collections;
-import java.util.HashSet;
-import java.util.Iterator;
-import java.util.LinkedHashMap;
-import java.util.List;
-import java.util.Map;
-import java.util.Optional;
-import java.util.Random;
-import java.util.Set;
-import java.util.concurrent.Callable;
-import java.util.concurrent.ConcurrentHashMap;
-import java.util.concurrent.ExecutorService;
-import java.util.concurrent.Executors;
-import java.util.concurrent.Future;
-import java.util.concurrent.TimeUnit;
-import java.util.concurrent.TimeoutException;
-import java.util.concurrent.atomic.AtomicInteger;
-import java.util.concurrent.atomic.AtomicLong;
+import module java.base;
+
 import org.tikv.common.BytePairWrapper;
 import org.tikv.common.ByteWrapper;
 import org.tikv.common.TiConfiguration;
@@ -42,13 +23,7 @@ public final class Client {
   private static final int ACCOUNTS = 24;
   private static final int BALANCE = 1_000;
   private static final int TELLERS = 4;
-  private static final ExecutorService threads =
-      Executors.newCachedThreadPool(
-          task -> {
-            Thread thread = new Thread(task);
-            thread.setDaemon(true);
-            return thread;
-          });
+  private static final ExecutorService threads = Executors.newCachedThreadPool(Thread.ofPlatform().daemon().factory());
   private static boolean failed = false;
 
   private interface Check {
@@ -63,17 +38,10 @@ public final class Client {
     int seconds = args.length > 2 ? Integer.parseInt(args[2]) : 10;
     try {
       switch (args[1]) {
-        case "raw":
-          raw(args[0]);
-          break;
-        case "txn":
-          txn(args[0]);
-          break;
-        case "bank":
-          bank(args[0], seconds);
-          break;
-        default:
-          throw new IllegalArgumentException("unknown suite " + args[1]);
+        case "raw" -> raw(args[0]);
+        case "txn" -> txn(args[0]);
+        case "bank" -> bank(args[0], seconds);
+        default -> throw new IllegalArgumentException("unknown suite " + args[1]);
       }
     } catch (Throwable why) {
       failed = true;
@@ -221,9 +189,9 @@ public final class Client {
           List<Kvrpcpb.KvPair> up = client.scan(b(keys.get(10)), b(keys.get(20)));
           want("a range", up.size(), 10);
           for (int i = 0; i < 10; i++) want("a pair", List.of(up.get(i).getKey(), up.get(i).getValue()), List.of(b(keys.get(10 + i)), b(keys.get(10 + i))));
-          want("a limit", client.scan(b(keys.get(0)), 7).size(), 7);
+          want("a limit", client.scan(b(keys.getFirst()), 7).size(), 7);
           want("a prefix", client.scanPrefix(b(p + "scan-")).size(), 300);
-          for (Kvrpcpb.KvPair pair : client.scan(b(keys.get(0)), b(keys.get(5)), true)) want("no value", pair.getValue().isEmpty(), true);
+          for (Kvrpcpb.KvPair pair : client.scan(b(keys.getFirst()), b(keys.get(5)), true)) want("no value", pair.getValue().isEmpty(), true);
         });
     check(
         "delete range",
@@ -328,8 +296,8 @@ public final class Client {
   private static long commit(TiSession session, long start, Map<String, String> pairs, boolean secondariesToo, int patienceMs) throws Exception {
     try (TwoPhaseCommitter committer = new TwoPhaseCommitter(session, start, 2L * patienceMs)) {
       List<String> keys = new ArrayList<>(pairs.keySet());
-      byte[] primary = bytes(keys.get(0));
-      committer.prewritePrimaryKey(ConcreteBackOffer.newCustomBackOff(patienceMs), primary, bytes(pairs.get(keys.get(0))));
+      byte[] primary = bytes(keys.getFirst());
+      committer.prewritePrimaryKey(ConcreteBackOffer.newCustomBackOff(patienceMs), primary, bytes(pairs.get(keys.getFirst())));
       List<BytePairWrapper> rest = new ArrayList<>();
       List<ByteWrapper> names = new ArrayList<>();
       for (String key : keys.subList(1, keys.size())) {
@@ -494,14 +462,14 @@ public final class Client {
           }
           // Harm begins when a transfer was made: this client holds its callers for 40 s when a store dies, and then there would be none.
           while (acknowledged.isEmpty() && System.nanoTime() < ends.get()) Thread.sleep(10);
-          audit(patiently(() -> auditor.scan(b(keys.get(0)), b(p + "account."), now(auditSession))));
+          audit(patiently(() -> auditor.scan(b(keys.getFirst()), b(p + "account."), now(auditSession))));
           int audits = 1;
           ends.set(System.nanoTime() + TimeUnit.SECONDS.toNanos(seconds));
           System.out.println("started");
           while (System.nanoTime() < ends.get()) {
             List<Kvrpcpb.KvPair> found;
             try {
-              found = auditor.scan(b(keys.get(0)), b(p + "account."), now(auditSession));
+              found = auditor.scan(b(keys.getFirst()), b(p + "account."), now(auditSession));
             } catch (Exception harm) {
               Thread.sleep(10);
               continue;
@@ -518,7 +486,7 @@ public final class Client {
               System.out.println("# a teller is held up");
             }
           Set<String> missing = new HashSet<>(acknowledged);
-          audit(patiently(() -> auditor.scan(b(keys.get(0)), b(p + "account."), now(auditSession))));
+          audit(patiently(() -> auditor.scan(b(keys.getFirst()), b(p + "account."), now(auditSession))));
           Set<String> journal = new HashSet<>();
           Iterator<Kvrpcpb.KvPair> entries = patiently(() -> auditor.scan(b(p + "journal-"), b(p + "journal."), now(auditSession))).iterator();
           while (entries.hasNext()) journal.add(entries.next().getKey().toStringUtf8());

@@ -3,18 +3,28 @@ import { join } from "node:path";
 import { nodeWorld } from "@skein/base";
 import { serverErrors } from "@skein/servers";
 import { expect } from "vitest";
-import { build, type ClientProgram, inCache, once, runClient, toolchain } from "../../clients/stock-client.ts";
+import {
+  build,
+  type ClientProgram,
+  fetchArchives,
+  inCache,
+  once,
+  recentToolchain,
+  runClient,
+  toolchain,
+} from "../../clients/stock-client.ts";
 import { serve } from "./served.ts";
 
 const world = nodeWorld();
 const source = (path: string) => join(import.meta.dirname, path);
 
 export async function pythonProgram(script: string, requirementsFile: string): Promise<ClientProgram> {
-  const python = await toolchain(world, "python3", "Python 3 with pip");
+  const python = await recentToolchain(world, "python3");
   const requirements = source(`python/${requirementsFile}`);
   const target = inCache(`sql-${script}`);
   await once(world, `sql-${script}`, requirements, async () => {
-    const install = ["-m", "pip", "install", "-q", "--upgrade", "--no-deps", "--no-compile", "--target", target, "-r", requirements];
+    await world.disk.remove(target, { recursive: true });
+    const install = ["-m", "pip", "install", "-q", "--no-deps", "--no-compile", "--target", target, "-r", requirements];
     const { code, stderr } = await world.processes.run(python, install);
     if (code !== 0) throw serverErrors.programMissing([`the packages in ${requirements} (${stderr.trim().split("\n").at(-1)})`]);
   });
@@ -22,7 +32,7 @@ export async function pythonProgram(script: string, requirementsFile: string): P
 }
 
 export async function goProgram(): Promise<ClientProgram> {
-  const go = await toolchain(world, "go", "Go 1.19 or newer");
+  const go = await recentToolchain(world, "go");
   const command = inCache("bin", "sql-go");
   const env = { CGO_ENABLED: "0", GOCACHE: inCache("go-cache"), GOMODCACHE: inCache("go-modules"), GOTOOLCHAIN: "local" };
   await build(world, "go-sql-driver", go, ["build", "-gcflags=all=-N -l -dwarf=false", "-o", command, "."], source("go"), env);
@@ -30,12 +40,9 @@ export async function goProgram(): Promise<ClientProgram> {
 }
 
 export async function javaProgram(): Promise<ClientProgram> {
-  const java = await toolchain(world, "java", "Java 11 or newer");
-  const maven = await toolchain(world, "mvn", "Maven");
-  const archives = inCache("sql-java");
-  const fetch = ["-q", "-B", `-Dmaven.repo.local=${inCache("maven")}`, "dependency:copy-dependencies", `-DoutputDirectory=${archives}`];
-  await once(world, "sql-java", source("java/pom.xml"), () => build(world, "Connector/J", maven, fetch, source("java")));
-  return { command: java, args: ["-XX:TieredStopAtLevel=1", "-cp", `${archives}/*`, source("java/Client.java")] };
+  const java = await recentToolchain(world, "java");
+  const archives = await fetchArchives(world, "sql-java", source("java"));
+  return { command: java, args: ["-XX:TieredStopAtLevel=1", "-cp", archives, source("java/Client.java")] };
 }
 
 /** Debian's `mysql` is MariaDB's client, so MySQL's own comes from conda-forge. */

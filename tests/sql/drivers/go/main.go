@@ -54,8 +54,8 @@ func main() {
 	check("values", number == math.MaxUint64 && text == "é😀" && bytes.Equal(data, blob) && at.Equal(moment))
 
 	_, err := db.Exec("INSERT INTO go (id) VALUES (1)")
-	var failure *mysql.MySQLError
-	check("error", errors.As(err, &failure) && failure.Number == 1062)
+	failure, isOfServer := errors.AsType[*mysql.MySQLError](err)
+	check("error", isOfServer && failure.Number == 1062)
 
 	useOrm(db)
 }

@@ -1,7 +1,5 @@
-import java.math.BigDecimal;
-import java.sql.*;
-import java.time.*;
-import java.util.*;
+import module java.base;
+import module java.sql;
 
 /** Connector/J against the server on the given port, with the given URL options. Prints "ok NAME" for each check. */
 public class Client {
@@ -19,7 +17,7 @@ public class Client {
   }
 
   static void writeAndRead(Connection connection) throws SQLException {
-    List<Object> row = List.of(new BigDecimal("-1.50"), "it's \u00e9", LocalDateTime.of(2024, 2, 29, 1, 2, 3, 45000), true);
+    List<Object> row = List.of(new BigDecimal("-1.50"), "it's é", LocalDateTime.of(2024, 2, 29, 1, 2, 3, 45000), true);
     PreparedStatement insert = connection.prepareStatement("INSERT INTO j VALUES (NULL, ?, ?, ?, ?)", Statement.RETURN_GENERATED_KEYS);
     for (int copy = 0; copy < 3; copy++) {
       for (int at = 0; at < row.size(); at++) insert.setObject(at + 1, row.get(at));
@@ -77,6 +75,6 @@ public class Client {
   }
 
   static void check(String name, Object actual, Object expected) {
-    System.out.println(actual.equals(expected) ? "ok " + name : "FAIL " + name + ": " + actual + " instead of " + expected);
+    IO.println(actual.equals(expected) ? "ok " + name : "FAIL " + name + ": " + actual + " instead of " + expected);
   }
 }

@@ -50,7 +50,7 @@ def manage(*words):
 
 
 def use_admin():
-    late_in_january = datetime.datetime(2024, 1, 31, 23, 30, tzinfo=datetime.timezone.utc)
+    late_in_january = datetime.datetime(2024, 1, 31, 23, 30, tzinfo=datetime.UTC)
     User.objects.create_superuser("ann", password="secret", date_joined=late_in_january)
     browser = Client()
     browser.post("/admin/login/", {"username": "ann", "password": "secret"})
