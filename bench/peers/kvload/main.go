@@ -9,7 +9,7 @@ import (
 	"fmt"
 	"math/rand"
 	"os"
-	"sort"
+	"slices"
 	"strings"
 	"sync"
 	"time"
@@ -19,7 +19,6 @@ import (
 	"github.com/tikv/client-go/v2/rawkv"
 	clientv3 "go.etcd.io/etcd/client/v3"
 	"go.uber.org/zap"
-	"google.golang.org/grpc"
 )
 
 type store interface {
@@ -31,7 +30,9 @@ type store interface {
 
 type etcdStore struct{ clients []*clientv3.Client }
 
-func (s etcdStore) of(key []byte) *clientv3.Client { return s.clients[int(key[len(key)-1])%len(s.clients)] }
+func (s etcdStore) of(key []byte) *clientv3.Client {
+	return s.clients[int(key[len(key)-1])%len(s.clients)]
+}
 func (s etcdStore) put(ctx context.Context, key, value []byte) error {
 	_, err := s.of(key).Put(ctx, string(key), string(value))
 	return err
@@ -61,7 +62,9 @@ func (s etcdStore) txn(ctx context.Context, key, value []byte, revision int64) (
 
 type regionStore struct{ client *rawkv.Client }
 
-func (s regionStore) put(ctx context.Context, key, value []byte) error { return s.client.Put(ctx, key, value) }
+func (s regionStore) put(ctx context.Context, key, value []byte) error {
+	return s.client.Put(ctx, key, value)
+}
 func (s regionStore) get(ctx context.Context, key []byte) error {
 	_, err := s.client.Get(ctx, key)
 	return err
@@ -100,10 +103,8 @@ func main() {
 	end := begin.Add(time.Duration(*seconds * float64(time.Second)))
 	var group sync.WaitGroup
 	times := make([][]time.Duration, *clients)
-	for n := 0; n < *clients; n++ {
-		group.Add(1)
-		go func(n int) {
-			defer group.Done()
+	for n := range *clients {
+		group.Go(func() {
 			random := rand.New(rand.NewSource(int64(n) + 1))
 			value := make([]byte, *valueBytes)
 			revisions := map[int]int64{}
@@ -126,14 +127,11 @@ func main() {
 					times[n] = append(times[n], time.Since(started))
 				}
 			}
-		}(n)
+		})
 	}
 	group.Wait()
-	var all []time.Duration
-	for _, part := range times {
-		all = append(all, part...)
-	}
-	sort.Slice(all, func(a, b int) bool { return all[a] < all[b] })
+	all := slices.Concat(times...)
+	slices.Sort(all)
 	at := func(share float64) float64 {
 		if len(all) == 0 {
 			return 0
@@ -148,10 +146,8 @@ func main() {
 
 func load(ctx context.Context, keys, valueBytes int, target store, key func(int) []byte) {
 	var group sync.WaitGroup
-	for part := 0; part < 64; part++ {
-		group.Add(1)
-		go func(part int) {
-			defer group.Done()
+	for part := range 64 {
+		group.Go(func() {
 			value := make([]byte, valueBytes)
 			for n := part; n < keys; n += 64 {
 				rand.Read(value)
@@ -159,7 +155,7 @@ func load(ctx context.Context, keys, valueBytes int, target store, key func(int)
 					fail(err)
 				}
 			}
-		}(part)
+		})
 	}
 	group.Wait()
 }
@@ -171,9 +167,9 @@ func open(kind string, endpoints []string) (store, error) {
 	}
 	// As etcd's own benchmark does: several connections, spread over the members.
 	var clients []*clientv3.Client
-	for n := 0; n < 6; n++ {
+	for n := range 6 {
 		client, err := clientv3.New(clientv3.Config{
-			Endpoints: endpoints[n%len(endpoints) : n%len(endpoints)+1], DialTimeout: 10 * time.Second, DialOptions: []grpc.DialOption{grpc.WithBlock()}, Logger: zap.NewNop(),
+			Endpoints: endpoints[n%len(endpoints) : n%len(endpoints)+1], DialTimeout: 10 * time.Second, Logger: zap.NewNop(),
 		})
 		if err != nil {
 			return nil, err
