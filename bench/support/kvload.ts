@@ -1,7 +1,7 @@
 /** The load of `bench/peers/kvload`: built once into the cache, and run against a store. */
 import { join } from "node:path";
 import type { World } from "@skein/base";
-import { checkoutFolder, findProgram } from "@skein/servers";
+import { checkoutFolder } from "@skein/servers";
 
 export interface LoadOptions {
   readonly kind: "etcd" | "tikv";
@@ -24,9 +24,9 @@ export const loadKey = (index: number) => Buffer.from(`load/${String(index).padS
 
 /** Null when it is built; else why it cannot be. */
 export async function buildLoad(world: World): Promise<string | null> {
-  const installed = await findProgram(world, "go");
-  const usual = "/usr/local/go/bin/go";
-  const command = installed?.command ?? ((await world.disk.stat(usual)) === null ? null : usual);
+  // The PATH comes first: a distribution's Go is often too old.
+  const found = await world.processes.run("sh", ["-c", 'PATH="$PATH:/usr/local/go/bin"; command -v go']);
+  const command = found.code === 0 ? found.stdout.trim() : null;
   if (command === null) return `Go ${goVersionMin} or newer is not installed (go)`;
   const version = /\d+(\.\d+)*/.exec((await world.processes.run(command, ["version"])).stdout)?.[0] ?? "0";
   if (version.localeCompare(goVersionMin, "en", { numeric: true }) < 0) {
