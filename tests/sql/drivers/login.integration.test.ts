@@ -10,7 +10,7 @@ const ann = { user: "ann", password: "pä55", database: "" };
 test.each([
   ["mysql_native_password", "plain text", {}],
   ["mysql_native_password", "TLS", overTls],
-  ["caching_sha2_password", "plain text", {}],
+  ["caching_sha2_password", "plain text", { allowPublicKeyRetrieval: true }],
   ["caching_sha2_password", "TLS", overTls],
 ])("%s over %s accepts only the current password", async (plugin, _name, transport) => {
   const { root, connect } = await serve(pem);
