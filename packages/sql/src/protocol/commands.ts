@@ -14,7 +14,7 @@ import { columnPacket } from "./columns.ts";
 import { protocolErrors } from "./errors.ts";
 import { byteString, FieldReader, u16, u32 } from "./fields.ts";
 import type { PacketStream } from "./packet-stream.ts";
-import { capability, eofPacket, errorPacket, okPacket } from "./packets.ts";
+import { capability, type Ending, endPacket, errorPacket, okPacket } from "./packets.ts";
 import { ResultWriter, statusOf, writeColumns } from "./result-writer.ts";
 import type { RowFormat } from "./rows.ts";
 
@@ -46,6 +46,7 @@ export class Commands implements AsyncDisposable {
   readonly #stream: PacketStream;
   readonly #bindings: Bindings;
   readonly #sendsFiles: boolean;
+  readonly #ending: Ending;
   #allowsMany: boolean;
   #lastStatementId = 0;
   #file: ClientFile | null = null;
@@ -55,6 +56,7 @@ export class Commands implements AsyncDisposable {
     this.#stream = stream;
     this.#bindings = new Bindings(service.globals.number("max_allowed_packet"));
     this.#sendsFiles = (capabilities & capability.localFiles) !== 0;
+    this.#ending = (capabilities & capability.deprecateEof) === 0 ? "eof" : "ok";
     this.#allowsMany = (capabilities & capability.multiStatements) !== 0;
     this.session = new Session(service, { ...peer, readFile: (name) => this.#requestFile(name) }, login);
   }
@@ -106,7 +108,7 @@ export class Commands implements AsyncDisposable {
         return this.#statistics();
       case command.setOption:
         this.#allowsMany = reader.u16() === 0;
-        return this.#stream.write(eofPacket(statusOf(this.session), 0));
+        return this.#stream.write(endPacket(this.#ending, statusOf(this.session), 0));
       case command.binlogDump:
       case command.binlogDumpGtid:
         throw notSupported("the binary log");
@@ -120,7 +122,7 @@ export class Commands implements AsyncDisposable {
   }
 
   async #run(request: Request, format: RowFormat): Promise<void> {
-    const writer = new ResultWriter(this.#stream, this.session, format);
+    const writer = new ResultWriter(this.#stream, this.session, this.#ending, format);
     let result = ok;
     try {
       result = await this.session.execute(request, writer);
@@ -142,9 +144,10 @@ export class Commands implements AsyncDisposable {
       writeColumns(
         this.#stream,
         this.session,
+        this.#ending,
         Array.from({ length: parameterCount }, () => parameterColumn),
       );
-    if (columns.length > 0) writeColumns(this.#stream, this.session, columns);
+    if (columns.length > 0) writeColumns(this.#stream, this.session, this.#ending, columns);
   }
 
   #execute(reader: FieldReader): Promise<void> {
@@ -175,7 +178,7 @@ export class Commands implements AsyncDisposable {
     const { columns } = this.session.prepare(`SELECT * FROM ${quoteIdentifier(table)}`);
     const noDefault = "\xfb";
     for (const column of columns) this.#stream.write(columnPacket(column, this.session.settings.resultsCharset) + noDefault);
-    this.#stream.write(eofPacket(statusOf(this.session), 0));
+    this.#stream.write(endPacket(this.#ending, statusOf(this.session), 0));
   }
 
   #statistics(): void {

@@ -21,6 +21,7 @@ export const capability = {
   multiResults: 1 << 17,
   pluginAuth: 1 << 19,
   packedAuthData: 1 << 21,
+  deprecateEof: 1 << 24,
 } as const;
 
 export const serverStatus = { inTransaction: 1, autocommit: 2, moreResults: 8, noBackslashEscapes: 0x200 } as const;
@@ -93,7 +94,11 @@ export function okPacket({ affectedRows, insertId = 0, info }: OkResult, status:
   return info ? head + packedString(encodeUtf8(info)) : head;
 }
 
-export const eofPacket = (status: number, warningCount: number): ByteString => `\xfe${warningsField(warningCount)}${u16(status)}`;
+/** How a client wants lists of columns and rows to end. With "ok", nothing stands between the two. */
+export type Ending = "eof" | "ok";
+
+export const endPacket = (ending: Ending, status: number, warningCount: number): ByteString =>
+  ending === "eof" ? `\xfe${warningsField(warningCount)}${u16(status)}` : `\xfe\0\0${u16(status)}${warningsField(warningCount)}`;
 
 const messageLengthMax = 2048;
 

@@ -6,7 +6,7 @@ import type { Session } from "../session/session.ts";
 import { protocolErrors } from "./errors.ts";
 import { packedInteger } from "./fields.ts";
 import type { PacketStream } from "./packet-stream.ts";
-import { eofPacket, okPacket, serverStatus } from "./packets.ts";
+import { type Ending, endPacket, okPacket, serverStatus } from "./packets.ts";
 import { type RowFormat, resultEncoding } from "./rows.ts";
 
 /** A row is encoded in one piece. */
@@ -20,21 +20,23 @@ export function statusOf({ settings, isInTransaction }: { readonly settings: Set
   return status;
 }
 
-export function writeColumns(stream: PacketStream, session: Session, columns: readonly ResultColumn[]): void {
+export function writeColumns(stream: PacketStream, session: Session, ending: Ending, columns: readonly ResultColumn[]): void {
   for (const packet of resultEncoding(columns, session.settings.resultsCharset).columnPackets) stream.write(packet);
-  stream.write(eofPacket(statusOf(session), 0));
+  if (ending === "eof") stream.write(endPacket(ending, statusOf(session), 0));
 }
 
 /** Sends the result of one statement, no faster than the client reads it. */
 export class ResultWriter implements RowSink {
   readonly #stream: PacketStream;
   readonly #session: Session;
+  readonly #ending: Ending;
   readonly #format: RowFormat;
   #hasColumns = false;
 
-  constructor(stream: PacketStream, session: Session, format: RowFormat) {
+  constructor(stream: PacketStream, session: Session, ending: Ending, format: RowFormat) {
     this.#stream = stream;
     this.#session = session;
+    this.#ending = ending;
     this.#format = format;
   }
 
@@ -45,7 +47,7 @@ export class ResultWriter implements RowSink {
     if (!this.#hasColumns) {
       this.#hasColumns = true;
       stream.write(packedInteger(columns.length));
-      writeColumns(stream, this.#session, columns);
+      writeColumns(stream, this.#session, this.#ending, columns);
     }
     for (const row of rows) {
       if (stringBytesOf(row) > rowBytesMax) throw protocolErrors.rowTooLarge(rowBytesMax);
@@ -57,7 +59,7 @@ export class ResultWriter implements RowSink {
   finish(result: OkResult, isLast: boolean): void {
     const status = statusOf(this.#session) | (isLast ? 0 : serverStatus.moreResults);
     const { warningCount } = this.#session;
-    this.#stream.write(this.#hasColumns ? eofPacket(status, warningCount) : okPacket(result, status, warningCount));
+    this.#stream.write(this.#hasColumns ? endPacket(this.#ending, status, warningCount) : okPacket(result, status, warningCount));
   }
 }
 

@@ -4,11 +4,10 @@
   <artifactId>sql-driver</artifactId>
   <version>0</version>
   <dependencies>
-    <!-- From 9.5.0 on, useCursorFetch=true gets empty results from the server. -->
     <dependency>
       <groupId>com.mysql</groupId>
       <artifactId>mysql-connector-j</artifactId>
-      <version>9.4.0</version>
+      <version>26.10.0</version>
     </dependency>
   </dependencies>
   <build>
