@@ -32,9 +32,6 @@ has() {
     ca-certificates) has_program update-ca-certificates || ! has_program apt-get ;;
     libatomic1) ! [ -x "${SKEIN_SBIN:-/usr/sbin}/ldconfig" ] || "${SKEIN_SBIN:-/usr/sbin}/ldconfig" -p | grep -qF libatomic.so.1 ;;
     procps) has_program ps ;;
-    golang-go) has_program go ;;
-    default-jdk-headless) has_program javac ;;
-    maven) has_program mvn ;;
     python3-venv) python3 -c 'import ensurepip' 2>/dev/null ;;
     *) has_program "$1" ;;
   esac

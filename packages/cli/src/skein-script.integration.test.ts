@@ -156,7 +156,7 @@ test.each([
   ["package pd-server --out=x", []],
   ["bench", []],
   ["bench tso", []],
-  ["bench --runs 1 kv", ["etcd-server", "golang-go"]],
+  ["bench --runs 1 kv", ["etcd-server"]],
   ["demo --rows 20_000 --keep", mariadb],
   ["playground", ["iproute2"]],
   ["playground --pd 3", ["etcd-server", "iproute2"]],
@@ -171,7 +171,7 @@ test("CI installs the tools of the tests, and runs even if one is unavailable", 
   const { stdout, stderr } = await run(".ci/run", "");
   expect(stdout).toBe("ran test\n");
   expect(stderr).toMatch(/unpacking mysql-9[^]*unpacking mariadb-11[^]*continuing.* shellcheck/);
-  expect(await installed()).toEqual(expect.arrayContaining([...runtime, ...mariadb, "etcd-server", "etcd-client", "golang-go", "maven"]));
+  expect(await installed()).toEqual(expect.arrayContaining([...runtime, ...mariadb, "etcd-server", "etcd-client", "vde-switch"]));
 });
 
 test("the library that Node needs is installed before it", async () => {
