@@ -425,7 +425,7 @@ function structureItems(
   for (const { definition, route } of sources.flatMap(routedTables)) {
     if (definition === null) continue;
     const key = quoteTable(route.schema, route.table);
-    groups.set(key, [...(groups.get(key) ?? []), definition]);
+    groups.getOrInsert(key, []).push(definition);
   }
   const items: Item[] = [
     {

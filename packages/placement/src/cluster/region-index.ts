@@ -53,8 +53,7 @@ export class RegionIndex {
   }
 
   sumsOf(id: StoreId): StoreSums {
-    let sums = this.#stores.get(id);
-    if (sums === undefined) this.#stores.set(id, (sums = new StoreSums()));
+    const sums = this.#stores.getOrInsertComputed(id, () => new StoreSums());
     return sums;
   }
 

@@ -65,8 +65,7 @@ function insert(root: Node, route: HttpRoute): void {
       at = at.parameter.node;
       continue;
     }
-    let next = at.children.get(segment);
-    if (next === undefined) at.children.set(segment, (next = node()));
+    const next = at.children.getOrInsertComputed(segment, () => node());
     at = next;
   }
   if (at.routes.has(route.method)) throw new Error(`two routes for ${route.method} ${route.path}`);

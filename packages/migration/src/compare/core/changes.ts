@@ -71,7 +71,7 @@ export class ChangeReader {
       for (const each of [...own, ...ancestors.map((ancestor) => ({ ...ancestor, side: null }))]) {
         if (each.server !== server) continue;
         const name = foldedKeyOf(each.schema, each.name);
-        this.#watchers.set(name, [...(this.#watchers.get(name) ?? []), { pairing, side: each.side, action: each.action }]);
+        this.#watchers.getOrInsert(name, []).push({ pairing, side: each.side, action: each.action });
       }
     }
   }

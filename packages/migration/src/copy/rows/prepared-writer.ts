@@ -50,8 +50,7 @@ export class PreparedStatements {
 
   /** Null if the server prepares no such statement. */
   async get(connection: Connection, shape: PreparedShape, signal: AbortSignal): Promise<PreparedStatement | null> {
-    let statements = this.#known.get(connection);
-    if (statements === undefined) this.#known.set(connection, (statements = new Map()));
+    const statements = this.#known.getOrInsertComputed(connection, () => new Map());
     // All that the text is made of: shards of one table differ only in their constants.
     const { head, tail, rowsPerStatement: count } = shape;
     const row = `(${[...Array<string>(shape.columns).fill("?"), ...shape.constants].join(",")})`;

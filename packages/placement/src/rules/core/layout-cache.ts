@@ -21,8 +21,7 @@ export class LayoutCache {
     if (region.downPeers.length > 0 || region.pendingPeers.length > 0) return null;
     const rules = rulesFor(context.rules, region.meta.startKey, region.meta.endKey);
     if (rules.length === 0) return null;
-    let number = this.#ruleNumbers.get(rules);
-    if (number === undefined) this.#ruleNumbers.set(rules, (number = this.#nextRuleNumber++));
+    const number = this.#ruleNumbers.getOrInsertComputed(rules, () => this.#nextRuleNumber++);
     let text = `${number}`;
     for (const peer of region.meta.peers) {
       const mark = peer.id === region.leaderPeerId ? "*" : peer.role === "voter" ? "," : peer.role === "learner" ? "l" : "j";

@@ -65,8 +65,7 @@ export function* simulateRules(rules: RuleSet, regions: Iterable<RegionView>, fa
   const stores = new Map(facts.stores.map((store) => [store.meta.id, store]));
   const moves = new Map<StoreId, { added: number; removed: number; addedMib: number; deltaMib: number }>();
   const movesOf = (id: StoreId) => {
-    let entry = moves.get(id);
-    if (entry === undefined) moves.set(id, (entry = { added: 0, removed: 0, addedMib: 0, deltaMib: 0 }));
+    const entry = moves.getOrInsertComputed(id, () => ({ added: 0, removed: 0, addedMib: 0, deltaMib: 0 }));
     return entry;
   };
   const view: Pick<ClusterView, "store" | "stores"> = { store: (id) => stores.get(id) ?? null, stores: () => facts.stores };

@@ -47,8 +47,7 @@ function meets(store: StoreView, constraint: ConstraintInput): boolean {
 const matched = new WeakMap<readonly ConstraintInput[], WeakMap<readonly Label[], boolean>>();
 
 export function matches(store: StoreView, constraints: readonly ConstraintInput[]): boolean {
-  let byLabels = matched.get(constraints);
-  if (byLabels === undefined) matched.set(constraints, (byLabels = new WeakMap()));
+  const byLabels = matched.getOrInsertComputed(constraints, () => new WeakMap());
   let answer = byLabels.get(store.meta.labels);
   if (answer === undefined) byLabels.set(store.meta.labels, (answer = matchesAll(store, constraints)));
   return answer;
@@ -81,8 +80,7 @@ export function constraintText({ key, op, values }: ConstraintInput): string {
 const places = new WeakMap<readonly string[], WeakMap<readonly Label[], readonly string[]>>();
 
 function placeOf(store: StoreView, labels: readonly string[]): readonly string[] {
-  let byLabels = places.get(labels);
-  if (byLabels === undefined) places.set(labels, (byLabels = new WeakMap()));
+  const byLabels = places.getOrInsertComputed(labels, () => new WeakMap());
   let place = byLabels.get(store.meta.labels);
   if (place === undefined) byLabels.set(store.meta.labels, (place = labels.map((label) => labelValue(store, label).toLowerCase())));
   return place;
