@@ -8,7 +8,8 @@ export const serverErrors = {
     scope: "internal",
     level: "high",
     message: (program: string) => `${program} is not installed on this machine`,
-    workaround: "Run `./skein setup --all`, which installs the servers and tools that the demo, tests and benchmarks need. CONTRIBUTING.md lists the toolchains that it does not install.",
+    workaround:
+      "Run `./skein setup --all`, which installs the servers and tools that the demo, tests and benchmarks need. CONTRIBUTING.md lists the toolchains that it does not install.",
   }),
   startFailed: define({
     code: 90002,
