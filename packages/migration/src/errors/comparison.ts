@@ -25,6 +25,11 @@ export const comparisonErrors = {
       `the repair of one row takes a statement of ${bytes} bytes, and the target's max_allowed_packet is ${bytesMax}`,
     "Nothing was changed. Please raise `max_allowed_packet` in the target, and apply the plan again.",
   ),
+  repairCollides: validator(
+    43116,
+    (table: string, problem: string) => `the repair needs a unique value that another row of ${table} has in the target (${problem})`,
+    "The repair was rolled back, except in tables without transactions. Please give that row an unused value by hand, and make a new plan. If it should not be there at all, add `--delete-extra`.",
+  ),
   rowsDiffer: validator(
     43104,
     (task: string) => `the source and target of task ${task} differ`,

@@ -138,6 +138,22 @@ describe("rows that only the target has", () => {
     expect((await target.sql("SELECT note FROM d.t ORDER BY id")).map(({ note }) => note)).toEqual(["1", "2", null]);
   });
 
+  test("that have exchanged unique values, and cannot be replaced, stop a repair until one has a free value", async () => {
+    const prepared = "CREATE TABLE t (id INT PRIMARY KEY, v INT UNIQUE, note INT)";
+    const copied = "CREATE TABLE t (id INT PRIMARY KEY, v INT UNIQUE); INSERT t VALUES (1, 1), (2, 2)";
+    const config = await prepare(source, target, { prepared, copied, logged: "DO 0" });
+    await target.sql("UPDATE d.t SET v = NULL, note = id; UPDATE d.t SET v = 3 - id");
+    await using task = runningTask(config);
+    await synced(task.running, config);
+    const repairAll = async () =>
+      repair(task, { allRows: true, apply: (await repair(task, { allRows: true, apply: "" }, never)).plan }, never);
+
+    await expect(repairAll()).rejects.toThrow(/code=43116.*`d`.`t`.*Duplicate entry '1'/);
+    await target.sql("UPDATE d.t SET v = 9 WHERE v = 1");
+    expect(await repairAll()).toMatchObject({ repaired: 2, remaining: [] });
+    expect(await target.sql("SELECT id FROM d.t WHERE v = id AND note = id")).toHaveLength(2);
+  });
+
   test("are counted one by one, as are missing ones, if no key tells them apart", async () => {
     const copied = "CREATE TABLE t (id INT); INSERT t VALUES (1), (1), (1)";
     const config = await prepare(source, target, { copied, logged: "DO 0" });

@@ -13,9 +13,10 @@ import type { Servers } from "../compare/servers.ts";
 import { drain, openTaskComparison, type RunningTask, serversOf, settle } from "../compare/task-comparison.ts";
 import { dmErrors } from "../errors.ts";
 import { packetBytesSpare } from "../sync/rows/core/statement-groups.ts";
+import { textOf } from "../target/core/meta-tables.ts";
 import { lenientMode, strictMode } from "../target/core/strictness.ts";
 import { presentWarnings } from "../target/row-warning-store.ts";
-import { codedTargetError } from "../target/target-errors.ts";
+import { codedTargetError, duplicateIn } from "../target/target-errors.ts";
 import { repairedRows, repairStatements } from "./core/repair-statements.ts";
 import { listErrors, operateErrors, reopenRow } from "./error-rows.ts";
 
@@ -117,10 +118,11 @@ async function write({ world }: RunningTask, servers: Servers, live: LiveCompari
   const tooLarge = statements.find(({ sql }) => sql.length > bytesMax - packetBytesSpare);
   if (tooLarge !== undefined) throw dmErrors.repairTooLarge([tooLarge.sql.length, bytesMax]);
   await target.executeAll(["SET SESSION TRANSACTION ISOLATION LEVEL READ COMMITTED", "BEGIN"], signal);
-  for (const { sql, rows, isStrict } of statements) {
+  for (const { table, sql, rows, isStrict } of statements) {
     const mode = `SET SESSION sql_mode = '${isStrict ? strictMode : lenientMode}'`;
     const [, result] = await target.executeAll([mode, sql], signal).catch((error: unknown) => {
-      throw codedTargetError(error, sql);
+      const duplicate = duplicateIn(error);
+      throw duplicate === null ? codedTargetError(error, sql) : dmErrors.repairCollides([table, textOf(duplicate.serverMessage)]);
     });
     if (result?.affectedRows !== rows) throw dmErrors.repairPlanChanged([]);
   }

@@ -1,6 +1,6 @@
 /** The statements that give the target the source's rows. */
 import { type ByteString, exactJsonSql, hasJsonMarks, markJson, quoteByteString } from "@skein/mysql";
-import type { ComparedTable } from "../../compare/core/compared-table.ts";
+import { type ComparedTable, nameOf } from "../../compare/core/compared-table.ts";
 import { hasKey } from "../../compare/core/conditions.ts";
 import type { CountedRow, Difference, RowKey, TextRow } from "../../compare/core/rows.ts";
 import { tableKind } from "../../copy/core/row-rules.ts";
@@ -28,8 +28,10 @@ export function repairedRows({ source, target }: Difference): Readonly<Record<"d
 }
 
 /** Deletes come first: they free unique values that other rows need. */
-export function repairStatements(repairs: readonly RowRepair[]): RepairStatement[] {
-  const all = repairs.flatMap(({ table, difference }) => statementsFor(table, difference));
+export function repairStatements(repairs: readonly RowRepair[]): (RepairStatement & { readonly table: string })[] {
+  const all = repairs.flatMap(({ table, difference }) =>
+    statementsFor(table, difference).map((statement) => ({ ...statement, table: nameOf(table.target.definition) })),
+  );
   return (["delete", "update", "insert"] as const).flatMap((wanted) => all.filter(({ kind }) => kind === wanted));
 }
 
