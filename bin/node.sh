@@ -35,8 +35,7 @@ exec_node() {
   use_compile_cache
   # Streams produce a lot of short-lived garbage, so the young generation is kept small and the old one is collected when it
   # has doubled. With the defaults, each grows by a hundred megabytes (`./skein bench memory`).
-  # DEP0123: gRPC uses IP addresses as TLS server names, which an operator can do nothing about.
-  exec "$node" --disable-warning=ExperimentalWarning --disable-warning=DEP0123 --max-semi-space-size=8 --heap-growing-percent=100 "$@"
+  exec "$node" --disable-warning=ExperimentalWarning --max-semi-space-size=8 --heap-growing-percent=100 "$@"
 }
 
 # install_node FOLDER. It appears by a rename, so processes that start together need no lock.

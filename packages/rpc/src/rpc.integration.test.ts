@@ -320,6 +320,18 @@ describe("with TLS", () => {
   });
   afterAll(() => rm(folder, { recursive: true, force: true }));
 
+  test("a server that is called by its address needs a certificate for that address", async () => {
+    const say = async (host: string, serverName?: string) => {
+      const { port } = await serve({ host, tls });
+      using client = createRpcClient(world, `https://${host}:${port}`, { tls: { ...tls, ...(serverName && { serverName }) } });
+      return await client.call(service, "Say", { text: "you" });
+    };
+    for (const [host, name] of [["127.0.0.1"], ["127.0.0.2", "localhost"], ["127.0.0.2", "127.0.0.1"]] as const)
+      expect(await say(host, name)).toMatchObject({ text: "hello you" });
+    await expect(say("127.0.0.2")).rejects.toThrow("127.0.0.2 is not in the cert's list");
+    await expect(say("127.0.0.1", "other.example")).rejects.toThrow("other.example");
+  });
+
   test("one port serves gRPC and HTTP/1, and agrees on the protocol with clients that ask", async () => {
     const { port } = await serve({ tls: { ...tls, requestCert: true } });
     using client = createRpcClient(world, `https://localhost:${port}`, { tls });
