@@ -68,7 +68,9 @@ export async function checkWayBack(
     );
   const unguarded = request.back ? "" : filtered.map(({ id }) => id).join(", ");
   if (unguarded !== "")
-    say(`Warning: the way back has no filters, so DROP or TRUNCATE can remove rows that only the old side has, in ${unguarded}.`);
+    say(
+      `Warning: the way back has no filters, so DROP, TRUNCATE or a cascade can remove rows that only the old side has, in ${unguarded}.`,
+    );
   const leftOut = request.back ? leftOutOnReturn(storedForward(run), pairings).join(", ") : "";
   if (leftOut !== "") say(`Warning: these tables are outside the block-allow list, so their later changes are not replicated: ${leftOut}.`);
   warnOfOtherWaysBack(run, pairings);

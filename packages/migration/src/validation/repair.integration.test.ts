@@ -64,6 +64,7 @@ describe("rows that only the target has", () => {
 
   test.each([
     ["a filter", ignoring("former_name", "truncate table"), false],
+    ["a filter", { filteredTables: ["`d`.`former_name`"] }, false],
     ["a shard that is gone", merging, false],
     ["source s2, which has left", {}, true],
   ])("are deleted only on request if they may come from %s", async (reason, settings, hasLeft) => {

@@ -10,7 +10,9 @@ export type KeptRows = (pairing: Pick<Pairing, "sources" | "target">) => string 
 /** `departed`: the sources that have written to the target, but are no longer in the task. */
 export function keptRowsOf(subtasks: readonly SubtaskConfig[], departed: readonly string[]): KeptRows {
   // Kept rows leave the filtered table when it is renamed, and stay in its children when their keys are dropped.
-  const hasFilters = subtasks.some(({ filters, expressionFilters }) => filters.length + expressionFilters.length > 0);
+  const hasFilters = subtasks.some(
+    ({ filters, expressionFilters, filteredTables = [] }) => filters.length + expressionFilters.length + filteredTables.length > 0,
+  );
   const routes = subtasks.flatMap((config) => (onlyRenamesSchemas(config) ? [] : config.routes));
   const fits = (routed: string, name: string) => routed === "" || anyCase(routed) === anyCase(name);
   return ({ sources, target }) => {

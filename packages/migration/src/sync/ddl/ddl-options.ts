@@ -18,6 +18,7 @@ import type { ShadowRows } from "../online/core/shadow-rows.ts";
 import type { TablePlaces } from "../rows/core/table-places.ts";
 import type { PendingAlters } from "../tables/pending-alters.ts";
 import type { Tables } from "../tables/tables.ts";
+import type { KeptRowHeirs } from "./core/kept-row-heirs.ts";
 import type { TemporaryTables } from "./core/temporary-tables.ts";
 import type { NameFolding } from "./server-defaults.ts";
 
@@ -45,6 +46,7 @@ export interface DdlHandlerOptions {
   readonly isFiltered: (schema: string, table: string) => boolean;
   /** Also by a statement that a filter has held back. */
   readonly mayHaveKeptRows: (schema: string, table: string) => boolean;
+  readonly heirs: KeptRowHeirs;
   readonly router: Router;
   readonly online: OnlineDdl | null;
   readonly shadowRows: ShadowRows;

@@ -20,7 +20,7 @@ import { isSignedRetreat, ToolRuns } from "../online/tool-runs.ts";
 import { isCreatedByTool, isDroppedForSwap, isSwappedNext } from "../online/tool-steps.ts";
 import { keyOf } from "../rows/core/table-key.ts";
 import { refuseRowStatement, refuseWritingQuery, warnOfSkippedRows } from "../rows/row-statements.ts";
-import { warnOfFilteredRows } from "./checks/filtered-rows.ts";
+import { followKeptRows, warnOfFilteredRows } from "./checks/filtered-rows.ts";
 import { refuseAlterOfFilteredRows, strictForKeptRows } from "./checks/kept-rows.ts";
 import { warnOfOvertakenFilters } from "./checks/overtaken-filters.ts";
 import { refuseOwnValues, refuseRewrite } from "./checks/refused-alters.ts";
@@ -127,6 +127,7 @@ export class DdlHandler {
     if (outline !== null && treatmentOf(outline).kind === "follow") {
       definitions.mark(concernedNames(outline, event.schema));
       warnOfFilteredRows(this.#options, outline, event);
+      followKeptRows(this.#options, outline, event);
       warnOfSystemNames(this.#options, outline, event);
       warnOfOvertakenFilters(this.#options, () => logged.tryStatements(), event);
     }

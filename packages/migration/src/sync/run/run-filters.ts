@@ -4,6 +4,7 @@ import { scopeOfTask } from "../../compare/core/scope.ts";
 import { createExpressionFilter } from "../../expression/core/expression-filter.ts";
 import { createEventFilter } from "../../filter/core/event-filter.ts";
 import { FilterEffects } from "../ddl/core/filter-effects.ts";
+import { KeptRowHeirs } from "../ddl/core/kept-row-heirs.ts";
 import { defaultZone } from "../ddl/time-zones.ts";
 import type { Run } from "./open-run.ts";
 import type { UnitParts } from "./unit-parts.ts";
@@ -15,6 +16,7 @@ export async function createRunFilters({ world, config, copy, guards }: UnitPart
   const { caseSensitive, filters, expressionFilters, timezone } = config;
   const wereIdle = stored.global === null ? (copy ?? earlierCopy) !== null : stored.global.areFiltersIdle === true;
   const filterEffects = new FilterEffects(config, wereIdle, (areFiltersIdle) => store.keep({ areFiltersIdle }));
+  const heirs = new KeptRowHeirs(stored.global?.keptRowHeirs ?? [], (keptRowHeirs) => store.keep({ keptRowHeirs }));
   const eventFilter = filterEffects.watch(createEventFilter(filters, { caseSensitive }));
   const { isFiltered, isSequenceFiltered } = scopeOfTask(config);
   const filterZone = timezone !== "" || expressionFilters.length === 0 ? timezone : await defaultZone(target, signal);
@@ -35,7 +37,8 @@ export async function createRunFilters({ world, config, copy, guards }: UnitPart
     filterZone,
     isFiltered,
     isSequenceFiltered,
+    heirs,
     mayHaveKeptRows: (schema: string, table: string) =>
-      isFiltered(schema, table) || (!filterEffects.areIdle && eventFilter.hasRulesFor(schema, table)),
+      isFiltered(schema, table) || heirs.has({ schema, name: table }) || (!filterEffects.areIdle && eventFilter.hasRulesFor(schema, table)),
   };
 }

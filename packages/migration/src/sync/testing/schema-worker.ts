@@ -9,6 +9,7 @@ import { selectionOf } from "../../filter/core/table-selection.ts";
 import { createCheckpointStore } from "../../target/checkpoint-store.ts";
 import type { Target } from "../../target/target.ts";
 import { Operators } from "../core/operators.ts";
+import { KeptRowHeirs } from "../ddl/core/kept-row-heirs.ts";
 import { TemporaryTables } from "../ddl/core/temporary-tables.ts";
 import { LogOrder } from "../log/core/log-order.ts";
 import { PositionGuard } from "../log/core/position-guard.ts";
@@ -98,6 +99,7 @@ export async function replicate(world: World, config: SubtaskConfig, history: Sc
       operatorFilter: eventFilter,
       isFiltered,
       isLeftOutAsSystemTable: () => false,
+      heirs: new KeptRowHeirs([], () => {}),
       mayHaveKeptRows: (schema, table) => isFiltered(schema, table) || eventFilter.hasRulesFor(schema, table),
       shadowRows: new ShadowRows(),
       operators,

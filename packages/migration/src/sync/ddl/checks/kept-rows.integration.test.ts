@@ -35,6 +35,19 @@ test.each([
   ]);
 });
 
+test.each([
+  ["a filter", { filters: [ruleFor(["delete"], "Ignore")] }],
+  ["the filter before a way back", { filteredTables: ["`d`.`t`"] }],
+])("a row that %s has kept is protected under its table's next names, also by the next run", async (_, settings) => {
+  const copied = "CREATE TABLE t (k INT PRIMARY KEY, s VARCHAR(9))";
+  const config = { ...(await prepare(mariadb, other, { copied, logged: "RENAME TABLE t TO u; ALTER TABLE u RENAME w" })), ...settings };
+  await other.sql("INSERT d.t VALUES (1, 'abcdefgh')");
+  await catchUp(config);
+  await mariadb.sql("SET sql_mode = ''; ALTER TABLE d.w MODIFY s VARCHAR(3)");
+  await expect(catchUp(config)).rejects.toThrow(/10006.*column 's'/);
+  expect(await other.sql("SELECT s FROM d.w")).toEqual([{ s: "abcdefgh" }]);
+});
+
 test("nor is it deleted with a value that the partitions no longer list", async () => {
   const copied = "CREATE TABLE t (k INT PRIMARY KEY) PARTITION BY LIST (k) (PARTITION p VALUES IN (1, 2)); INSERT t VALUES (1)";
   const logged = "DELETE FROM t; ALTER TABLE t REORGANIZE PARTITION p INTO (PARTITION p VALUES IN (2))";
