@@ -5,7 +5,7 @@ import { openConnection } from "@skein/mysql";
 import { type DatabaseServer, startMariadb, startMysql } from "@skein/servers";
 import { seeds } from "@skein/sim";
 import { afterAll, beforeAll, describe, expect, onTestFinished, test } from "vitest";
-import { emptyTableFilter } from "../config/subtask-config.ts";
+import { emptyTableFilter, type SubtaskConfig } from "../config/subtask-config.ts";
 import { loadCopyState } from "../copy/copy-store.ts";
 import { createCopyUnit } from "../copy/copy-unit.ts";
 import { endpointOf } from "../endpoint.ts";
@@ -42,12 +42,12 @@ describe.each(["optimistic", "pessimistic"] as const)("%s", (shardMode) => {
   async function rollOut(
     tables: string,
     statements: string | (() => Promise<void>),
-    { prepared = "DO 0", from = source, beforeTable = async () => {} } = {},
+    { prepared = "DO 0", from = source, beforeTable = async () => {}, filters = [] as SubtaskConfig["filters"] } = {},
   ): Promise<string[]> {
     await from.sql(`DROP DATABASE IF EXISTS s1; DROP DATABASE IF EXISTS s2; CREATE DATABASE s1; CREATE DATABASE s2; ${onShards(tables)}`);
     await target.sql("DROP DATABASE IF EXISTS dm_meta; DROP DATABASE IF EXISTS skein_mark; DROP DATABASE IF EXISTS s");
     await target.sql(prepared);
-    const config = testSubtask(from, target, { ...merging, mode: "all", shardMode });
+    const config = testSubtask(from, target, { ...merging, mode: "all", shardMode, filters });
     await expectSources(world, config, [config.sourceId], never);
     const faults = { ...world.faults, at: (point: string) => (point === "copy:begin" ? beforeTable() : Promise.resolve()) };
     await using copy = createCopyUnit({ ...world, faults }, config, { worker: "w1" });
@@ -256,6 +256,22 @@ describe.each(["optimistic", "pessimistic"] as const)("%s", (shardMode) => {
     await expectSources(world, config, [config.sourceId], never);
     await (code === null ? catchUp(config) : expect(catchUp(config)).rejects.toMatchObject({ code }));
     expect(await target.sql("SELECT id FROM s.t")).toHaveLength(rowsLeft);
+  });
+
+  test("a lenient ALTER does not cut the rows of a shard that is gone", async () => {
+    const tables = "CREATE TABLE t (id INT PRIMARY KEY, s VARCHAR(9)); INSERT t VALUES (#, REPEAT('a', # * 3))";
+    const statements = async () => void (await source.sql("DROP TABLE s2.t; SET sql_mode = ''; ALTER TABLE s1.t MODIFY s VARCHAR(3)"));
+    await expect(rollOut(tables, statements)).rejects.toThrow(/10006.*column 's'/);
+    expect(await target.sql("SELECT s FROM s.t WHERE id = 2")).toEqual([{ s: "aaaaaa" }]);
+  });
+
+  test("a row that one shard's filter has kept is not deleted by the partitions of the shard that alters last", async () => {
+    const listing = (values: string) => `(PARTITION p VALUES IN (${values}))`;
+    const tables = `CREATE TABLE t (id INT PRIMARY KEY) PARTITION BY LIST (id) ${listing("1, 2")}; INSERT t VALUES (#)`;
+    const statements = `DELETE FROM t WHERE id = 1; ALTER TABLE t REORGANIZE PARTITION p INTO ${listing("2")}`;
+    const filters = [{ schemaPattern: "s1", tablePattern: "t", events: ["delete"], sqlPatterns: [], action: "Ignore" as const }];
+    await expect(rollOut(tables, statements, { filters })).rejects.toThrow(/36061.*no longer listed/);
+    expect(await target.sql("SELECT id FROM s.t")).toHaveLength(2);
   });
 
   test("a shard that is copied under two names stops the task", async () => {

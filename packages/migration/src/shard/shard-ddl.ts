@@ -25,6 +25,7 @@ import {
 } from "@skein/mysql";
 import { dmErrors } from "../errors.ts";
 import { excerpt } from "../sync/core/excerpt.ts";
+import { refuseAlterOfFilteredRows } from "../sync/ddl/checks/kept-rows.ts";
 import { refuseOwnValues } from "../sync/ddl/checks/refused-alters.ts";
 import { withoutCounter } from "../sync/ddl/core/counter-option.ts";
 import { sessionFacts } from "../sync/ddl/core/ddl-session.ts";
@@ -333,6 +334,8 @@ export class ShardDdl {
     const removesRows = changes.some(({ effect }) => effect.kind === "together" && effect.reason === "removesRows");
     if (removesRows && !turn.isSkipped && (await shards.isAloneWithOthersRows(part.table, signal)))
       await this.#refuseMixing("empty", part.table);
+    // Another shard may be the one to run it, and that one knows only its own filters.
+    if (!turn.isSkipped) await refuseAlterOfFilteredRows(this.#options, { schema, name: table }, () => part.statements, event, signal);
     if (!turn.isSkipped) await warnOfTimes(this.#options, part.table, before, after);
     const refilled = turn.isSkipped ? [] : await columnsWithOtherDefault(this.#options, part.table, before, after, signal);
     const zone = zonedPart(before, after, event.sql) === null ? {} : { zone: await zones.of(event, signal) };

@@ -46,6 +46,8 @@ export interface DdlHandlerOptions {
   readonly isFiltered: (schema: string, table: string) => boolean;
   /** Also by a statement that a filter has held back. */
   readonly mayHaveKeptRows: (schema: string, table: string) => boolean;
+  /** A filter may omit deletes, and so keep the children of any table that it names, and theirs. */
+  readonly omitsCascades: boolean;
   readonly heirs: KeptRowHeirs;
   readonly router: Router;
   readonly online: OnlineDdl | null;

@@ -140,7 +140,7 @@ function createStatements(
 ) {
   const { flavor, defaults, collationNames, tracker, target, foldName, filter, router, online, store, structures } = run;
   const { pending, history, tables, shards, altered, applier, guard } = parts;
-  const { eventFilter, operatorFilter, expressionFilter, isFiltered, mayHaveKeptRows, heirs } = parts;
+  const { eventFilter, operatorFilter, expressionFilter, isFiltered, mayHaveKeptRows, omitsCascades, heirs } = parts;
   const shadowRows = new ShadowRows();
   const ofTask = selectionOf(config).filter;
   const removed = [...run.stored.tables, ...(copy?.tables ?? [])].filter(({ schema, table }) => !ofTask.tableAllowed(schema, table));
@@ -163,6 +163,7 @@ function createStatements(
       expressionFilter,
       isFiltered,
       mayHaveKeptRows,
+      omitsCascades,
       heirs,
       router,
       online,

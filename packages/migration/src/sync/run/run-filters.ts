@@ -2,7 +2,7 @@
 
 import { scopeOfTask } from "../../compare/core/scope.ts";
 import { createExpressionFilter } from "../../expression/core/expression-filter.ts";
-import { createEventFilter } from "../../filter/core/event-filter.ts";
+import { concernsRows, createEventFilter } from "../../filter/core/event-filter.ts";
 import { FilterEffects } from "../ddl/core/filter-effects.ts";
 import { KeptRowHeirs } from "../ddl/core/kept-row-heirs.ts";
 import { defaultZone } from "../ddl/time-zones.ts";
@@ -37,6 +37,7 @@ export async function createRunFilters({ world, config, copy, guards }: UnitPart
     filterZone,
     isFiltered,
     isSequenceFiltered,
+    omitsCascades: filters.some(concernsRows) || expressionFilters.some(({ deleteValueExpr }) => deleteValueExpr !== ""),
     heirs,
     mayHaveKeptRows: (schema: string, table: string) =>
       isFiltered(schema, table) || heirs.has({ schema, name: table }) || (!filterEffects.areIdle && eventFilter.hasRulesFor(schema, table)),

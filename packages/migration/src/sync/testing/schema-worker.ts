@@ -99,6 +99,7 @@ export async function replicate(world: World, config: SubtaskConfig, history: Sc
       operatorFilter: eventFilter,
       isFiltered,
       isLeftOutAsSystemTable: () => false,
+      omitsCascades: false,
       heirs: new KeptRowHeirs([], () => {}),
       mayHaveKeptRows: (schema, table) => isFiltered(schema, table) || eventFilter.hasRulesFor(schema, table),
       shadowRows: new ShadowRows(),

@@ -19,6 +19,7 @@ test.each([
   ["ALTER TABLE t MODIFY n INT AUTO_INCREMENT UNIQUE", /36061.*other numbers/],
   ["ALTER IGNORE TABLE t ADD UNIQUE (v)", /36061.*other duplicates/],
   ["SET sql_mode = ''; ALTER TABLE t MODIFY s VARCHAR(3)", /10006.*column 's'/],
+  ["SET STATEMENT sql_mode = '', lock_wait_timeout = 9 FOR ALTER TABLE t MODIFY s VARCHAR(3)", /10006.*column 's'/],
   ["SET sql_mode = ''; ALTER TABLE t MODIFY s VARCHAR(20)", null],
   ["SET sql_mode = ''; ALTER TABLE t MODIFY s VARCHAR(70000)", null],
   ["ALTER IGNORE TABLE t ADD CHECK (k > 1)", /36061.*break the new rule/],
@@ -46,6 +47,17 @@ test.each([
   await mariadb.sql("SET sql_mode = ''; ALTER TABLE d.w MODIFY s VARCHAR(3)");
   await expect(catchUp(config)).rejects.toThrow(/10006.*column 's'/);
   expect(await other.sql("SELECT s FROM d.w")).toEqual([{ s: "abcdefgh" }]);
+});
+
+test.each([
+  ["SET sql_mode = ''; ALTER TABLE c MODIFY s VARCHAR(3)", /10006.*column 's'/],
+  ["ALTER IGNORE TABLE c ADD CHECK (k > 1)", /36061.*break the new rule/],
+])("a row that stays with its filtered parent is not changed by %s", async (alter, problem) => {
+  const copied = `CREATE TABLE t (k INT PRIMARY KEY); INSERT t VALUES (1);
+    CREATE TABLE c (k INT PRIMARY KEY, s VARCHAR(9), FOREIGN KEY (k) REFERENCES t (k) ON DELETE CASCADE); INSERT c VALUES (1, 'abcdefgh')`;
+  const config = await prepare(mariadb, other, { copied, logged: `DELETE FROM t; ${alter}` });
+  await expect(catchUp({ ...config, filters: [ruleFor(["delete"], "Ignore")] })).rejects.toThrow(problem);
+  expect(await other.sql("SELECT s FROM d.c")).toEqual([{ s: "abcdefgh" }]);
 });
 
 test("nor is it deleted with a value that the partitions no longer list", async () => {

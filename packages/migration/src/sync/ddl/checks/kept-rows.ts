@@ -16,8 +16,9 @@ import { nullWhenClosed } from "../../../target/target-errors.ts";
 import { excerpt } from "../../core/excerpt.ts";
 import { sessionFacts } from "../core/ddl-session.ts";
 import { wouldPass } from "../core/judge-statement.ts";
+import { outlineEvent } from "../core/logged-statement.ts";
 import { convertsValues, effectsOfOtherRows, type RowEffect } from "../core/row-set-effects.ts";
-import type { PlaceName } from "../core/written-statement.ts";
+import { type PlaceName, withoutVariables } from "../core/written-statement.ts";
 import type { DdlHandlerOptions } from "../ddl-options.ts";
 import { passingParts } from "../logged-ddl.ts";
 
@@ -29,11 +30,12 @@ export async function refuseAlterOfFilteredRows(
   event: QueryEvent,
   signal: AbortSignal,
 ): Promise<void> {
-  const { mayHaveKeptRows, tables, router, target, beforeExecute } = options;
-  if (!mayHaveKeptRows(schema, name) || !tables.isWanted(schema, name) || tables.isCopied(schema, name, event.end)) return;
+  const { mayHaveKeptRows, omitsCascades, tables, router, target, beforeExecute } = options;
+  const isKeeping = mayHaveKeptRows(schema, name);
+  if (!(isKeeping || omitsCascades) || !tables.isWanted(schema, name) || tables.isCopied(schema, name, event.end)) return;
   const route = router.route(schema, name);
   const there = await tables.presentTargetDefinition(route.schema, route.table, signal).catch(nullWhenClosed);
-  if (there === null) return;
+  if (there === null || !(isKeeping || isCascadedInto(there))) return;
   const effects = passingParts(options, statements() ?? [], event).flatMap((part) => [
     ...effectsOfOtherRows(part, there),
     ...roundedDigits(options, { schema, name }, part, there),
@@ -58,22 +60,33 @@ function roundedDigits({ eventFilter }: DdlHandlerOptions, table: PlaceName, par
 /** Both families have it at this bit. */
 const strictAllTables = 1n << 22n;
 
-/** A lenient ALTER that narrows a column would cut or replace the values of rows that only the target has, so there it runs in strict mode. */
+const isCascadedInto = ({ foreignKeys }: TableDefinition) => foreignKeys.some(({ onDelete }) => onDelete?.toUpperCase() === "CASCADE");
+
+/**
+ * A lenient ALTER that narrows a column would cut or replace the values of rows that only the target has, so there it runs in strict mode.
+ * In a merged table, those may be of a shard that is gone or has a filter.
+ */
 export async function strictForKeptRows(
-  { mayHaveKeptRows, tables, router, flavor, collationNames }: DdlHandlerOptions,
+  options: DdlHandlerOptions,
   { schema, name }: PlaceName,
   statements: () => readonly DdlStatement[] | null,
   event: QueryEvent,
   signal: AbortSignal,
 ): Promise<QueryEvent> {
+  const { mayHaveKeptRows, omitsCascades, shards, tables, router, flavor, collationNames } = options;
   const sqlMode = event.sqlMode ?? 0n;
   const isStrict = sqlModeNames(sqlMode, flavor).some((mode) => mode.startsWith("STRICT_"));
-  if (isStrict || !tables.isWanted(schema, name) || !mayHaveKeptRows(schema, name)) return event;
+  if (isStrict || !tables.isWanted(schema, name)) return event;
+  const isKeeping = mayHaveKeptRows(schema, name) || (await shards?.isMerged({ schema, table: name })) === true;
+  if (!isKeeping && !omitsCascades) return event;
   const route = router.route(schema, name);
   const there = await tables.presentTargetDefinition(route.schema, route.table, signal).catch(nullWhenClosed);
+  if (there === null || !(isKeeping || isCascadedInto(there))) return event;
   const conversions = (statements() ?? [])
     .flatMap(splitStatement)
     .filter((part) => part.kind === "alterTable" && part.changes.some(convertsValues));
-  const narrows = there !== null && valueLoss(conversions, there, flavor, sessionFacts(event, collationNames)) !== null;
-  return narrows ? { ...event, sqlMode: sqlMode | strictAllTables } : event;
+  if (valueLoss(conversions, there, flavor, sessionFacts(event, collationNames)) === null) return event;
+  const outline = outlineEvent(event, options);
+  const sql = outline === null ? event.sql : withoutVariables(event.sql, outline, new Set(["sql_mode"]));
+  return { ...event, sql, sqlMode: sqlMode | strictAllTables };
 }

@@ -93,11 +93,7 @@ export function writtenStatement(
     );
     text = `${before} CHARACTER SET ${tableCharset.charset} COLLATE ${tableCharset.collation}${text.slice(before.length)}`;
   }
-  const kept = outline.variables.filter(({ name }) => !limits.has(name));
-  if (kept.length < outline.variables.length) {
-    const prefix = kept.length === 0 ? "" : `SET STATEMENT ${kept.map((variable) => variable.text).join(", ")} FOR `;
-    text = prefix + text.slice(outline.bodyStart);
-  }
+  text = withoutVariables(text, outline, limits);
   // MySQL's CREATE TABLE … SELECT: the rows come by themselves, in this transaction.
   text = outline.what === "create table" ? text.replace(startTransactionClause, "") : text;
   // The target may lack the schema if table rules send all the statement's tables elsewhere.
@@ -105,6 +101,14 @@ export function writtenStatement(
     name.schema === undefined && name.role !== "referenced" && name.role !== "qualifier" && routed(name).schema === schema;
   const needsSchema = outline.names.length === 0 || outline.names.some(isInSchema);
   return { text, isAsLogged: text === logged, schema: needsSchema ? schema : "" };
+}
+
+/** Takes these settings out of a statement's SET STATEMENT … FOR. */
+export function withoutVariables(text: string, { variables, bodyStart }: StatementOutline, names: ReadonlySet<string>): string {
+  const kept = variables.filter(({ name }) => !names.has(name));
+  if (kept.length === variables.length) return text;
+  const prefix = kept.length === 0 ? "" : `SET STATEMENT ${kept.map((variable) => variable.text).join(", ")} FOR `;
+  return prefix + text.slice(bodyStart);
 }
 
 const withoutSigns = (name: string): string => name.replace(/[`"[\].\s]/g, "");
