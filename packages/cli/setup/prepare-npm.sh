@@ -12,5 +12,5 @@ find_node || install_node "${user_cache:-$cache}"
 find_node
 PATH=${node%/*}:$PATH
 # Under an old Node, npm silently skips the native parts of tools that ask for a newer one.
-if ! has_libraries || ! node_modules/.bin/rolldown --version >/dev/null 2>&1; then install_libraries; fi
+if ! has_libraries || ! "$node" -e 'require("rolldown")' >/dev/null 2>&1; then install_libraries; fi
 exec "$node" --disable-warning=ExperimentalWarning packages/cli/src/package/npm/main.ts
