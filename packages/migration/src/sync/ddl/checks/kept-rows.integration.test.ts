@@ -60,6 +60,14 @@ test.each([
   expect(await other.sql("SELECT s FROM d.c")).toEqual([{ s: "abcdefgh" }]);
 });
 
+test("nor is its NULL replaced for a primary key", async () => {
+  const copied = "CREATE TABLE t (k INT PRIMARY KEY, n INT); INSERT t VALUES (1, NULL)";
+  const logged = "DELETE FROM t; SET sql_mode = ''; ALTER TABLE t DROP PRIMARY KEY, ADD PRIMARY KEY (k, n)";
+  const config = { ...(await prepare(mariadb, other, { copied, logged })), filters: [ruleFor(["delete"], "Ignore")] };
+  await expect(catchUp(config)).rejects.toMatchObject({ code: 10006 });
+  expect(await other.sql("SELECT n FROM d.t")).toEqual([{ n: null }]);
+});
+
 test("nor is it deleted with a value that the partitions no longer list", async () => {
   const copied = "CREATE TABLE t (k INT PRIMARY KEY) PARTITION BY LIST (k) (PARTITION p VALUES IN (1, 2)); INSERT t VALUES (1)";
   const logged = "DELETE FROM t; ALTER TABLE t REORGANIZE PARTITION p INTO (PARTITION p VALUES IN (2))";

@@ -1,7 +1,9 @@
 /** Guards the rows that filters have kept in the target against an ALTER that was meant for the source's. */
 import {
+  type AlterChange,
   type DdlStatement,
   ddlEventTypes,
+  findColumn,
   type QueryEvent,
   quoteTable,
   splitStatement,
@@ -60,6 +62,12 @@ function roundedDigits({ eventFilter }: DdlHandlerOptions, table: PlaceName, par
 /** Both families have it at this bit. */
 const strictAllTables = 1n << 22n;
 
+/** A primary key does that to its columns without saying so. */
+function makesNotNull(change: AlterChange, { columns }: TableDefinition): boolean {
+  if (change.kind !== "addIndex" || change.index.kind !== "primary") return false;
+  return change.index.parts.some(({ column }) => findColumn(columns, column ?? "")?.nullable === true);
+}
+
 const isCascadedInto = ({ foreignKeys }: TableDefinition) => foreignKeys.some(({ onDelete }) => onDelete?.toUpperCase() === "CASCADE");
 
 /**
@@ -82,10 +90,10 @@ export async function strictForKeptRows(
   const route = router.route(schema, name);
   const there = await tables.presentTargetDefinition(route.schema, route.table, signal).catch(nullWhenClosed);
   if (there === null || !(isKeeping || isCascadedInto(there))) return event;
-  const conversions = (statements() ?? [])
-    .flatMap(splitStatement)
-    .filter((part) => part.kind === "alterTable" && part.changes.some(convertsValues));
-  if (valueLoss(conversions, there, flavor, sessionFacts(event, collationNames)) === null) return event;
+  const parts = (statements() ?? []).flatMap(splitStatement).filter((part) => part.kind === "alterTable");
+  const conversions = parts.filter(({ changes }) => changes.some(convertsValues));
+  const replacesNulls = parts.some(({ changes }) => changes.some((change) => makesNotNull(change, there)));
+  if (!replacesNulls && valueLoss(conversions, there, flavor, sessionFacts(event, collationNames)) === null) return event;
   const outline = outlineEvent(event, options);
   const sql = outline === null ? event.sql : withoutVariables(event.sql, outline, new Set(["sql_mode"]));
   return { ...event, sql, sqlMode: sqlMode | strictAllTables };
