@@ -97,6 +97,7 @@ export { type Build, builtFrom, isInstalled, isWritableCheckout, skeinFolder } f
 export { freePort, freePorts, isPortFree } from "./world/free-port.ts";
 export { logFile } from "./world/log-file.ts";
 export { nodeClock, nodeDisk, nodeWorld } from "./world/node-world.ts";
+export { type ServerName, serverNameOf } from "./world/server-name.ts";
 export { type RunningServer, runServerProcess, type ServerLog, type ServerText } from "./world/server-process.ts";
 export { readPemFile, readTextFile } from "./world/start-files.ts";
 export { createTlsUpgrade, type TlsUpgrade } from "./world/tls-upgrade.ts";

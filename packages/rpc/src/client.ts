@@ -2,10 +2,8 @@
  * gRPC calls to one endpoint. A connection is made at the first call, and again after it broke; calls fail at once while it cannot be
  * made. (grpc-js opens its own sockets: this is one of the two places where the network does not come from the World.)
  */
-import { isIP } from "node:net";
-import { checkServerIdentity } from "node:tls";
 import { type ChannelCredentials, Client, credentials, Metadata, type ServiceError } from "@grpc/grpc-js";
-import type { TlsFiles, World } from "@skein/base";
+import { type ServerName, serverNameOf, type TlsFiles, type World } from "@skein/base";
 import type { Input } from "./codec/codec.ts";
 import { RpcError, rpcStatusNames } from "./errors.ts";
 import type { Message, MethodCodec, ServiceCodec } from "./schema.ts";
@@ -80,8 +78,8 @@ export interface RpcClient extends Disposable {
 export function createRpcClient(world: World, endpoint: string, options: RpcClientOptions = {}): RpcClient {
   const address = endpoint.replace(/^https?:\/\//, "");
   const messageBytesMax = options.messageBytesMax ?? 64 * 1024 * 1024;
-  const certifiedName = options.tls?.serverName ?? address.replace(/:\d+$/, "").replace(/^\[(.*)\]$/, "$1");
-  const client = new Client(address, channelCredentials(options.tls, certifiedName), {
+  const serverName = serverNameOf(options.tls?.serverName ?? address.replace(/:\d+$/, "").replace(/^\[(.*)\]$/, "$1"));
+  const client = new Client(address, channelCredentials(options.tls, serverName), {
     "grpc.primary_user_agent": options.userAgent ?? "skein",
     "grpc.max_receive_message_length": messageBytesMax,
     "grpc.max_send_message_length": messageBytesMax,
@@ -92,8 +90,7 @@ export function createRpcClient(world: World, endpoint: string, options: RpcClie
     // Two clients of one address must not share a connection: closing one would cut the other's streams.
     "grpc.use_local_subchannel_pool": 1,
     "grpc.enable_http_proxy": 0,
-    // grpc-js always sends a server name, and Node refuses an IP address as one.
-    "grpc.ssl_target_name_override": isIP(certifiedName) === 0 ? certifiedName : "address.invalid",
+    "grpc.ssl_target_name_override": serverName.sent,
   });
   const deadlineMs = options.deadlineMs ?? 10_000;
 
@@ -199,10 +196,8 @@ function rpcErrorOf(error: unknown): RpcError {
   return new RpcError(rpcStatusNames[code ?? 2] ?? "unknown", details ?? message ?? String(error), error);
 }
 
-function channelCredentials(tls: TlsFiles | undefined, certifiedName: string): ChannelCredentials {
+function channelCredentials(tls: TlsFiles | undefined, { check }: ServerName): ChannelCredentials {
   if (tls === undefined) return credentials.createInsecure();
   const buffer = (data: string | Uint8Array | undefined) => (data === undefined ? null : Buffer.from(data));
-  return credentials.createSsl(buffer(tls.ca), buffer(tls.key), buffer(tls.cert), {
-    checkServerIdentity: (_sentName, certificate) => checkServerIdentity(certifiedName, certificate),
-  });
+  return credentials.createSsl(buffer(tls.ca), buffer(tls.key), buffer(tls.cert), { checkServerIdentity: check });
 }
