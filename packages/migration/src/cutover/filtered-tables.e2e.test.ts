@@ -25,6 +25,9 @@ test("the way back needs their columns on the old side, and leaves the rows ther
   await target.sql("ALTER TABLE store.log DROP extra");
   expect(await dmctl("cutover t --allow-skipped", "true")).toMatch(/only the old side has, in `store`.`log`.*Verdict: equal/s);
 
+  const { cfg } = JSON.parse((await dmctl("config task t-back")).replace(/exit 0\s*$/, "")) as { readonly cfg: string };
+  const file = cfg.replaceAll("******", source.password);
+  expect(await updateTask(() => file.replace("worker-count: 16", "worker-count: 8"))).toMatchObject({ result: true });
   await target.sql("INSERT store.log VALUES (3, 'new')");
   expect(await dmctl("validation repair t-back --all-rows")).not.toContain("--apply");
   expect(await dmctl("cutover t --back --allow-skipped", "true")).toContain("Verdict: equal");

@@ -40,7 +40,9 @@ export async function updateInPlace(leading: Leading, admitted: AdmittedTask, re
       const before = present(source);
       const wasRestarted = cutover !== null && before.mode === "incremental" && asked.mode !== "incremental";
       const start = wasRestarted ? { mode: before.mode, meta: before.meta } : {};
-      const after = { ...asked, ...start };
+      // A task file cannot say what a cutover has told its way back.
+      const inherited = { filteredTables: before.filteredTables, formerCollations: before.formerCollations };
+      const after = { ...asked, ...start, ...inherited };
       const isStopped = leader.state.stages.get(source)?.get(task) === "Stopped";
       const losesCopy = wasRestarted || (cutover?.back === false && asked.mode !== "incremental");
       const update = { before, after, isStopped, losesCopy, wantsHistory: request["noHistory"] !== true };
@@ -48,7 +50,7 @@ export async function updateInPlace(leading: Leading, admitted: AdmittedTask, re
       return {
         source,
         task,
-        toml: subtaskToToml({ ...stored, ...start, until: after.until }),
+        toml: subtaskToToml({ ...stored, ...start, ...inherited, until: after.until }),
         ...update,
         ...(await planUpdate(context.world, update, signal)),
       };

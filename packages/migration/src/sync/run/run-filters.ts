@@ -16,7 +16,9 @@ export async function createRunFilters({ world, config, copy, guards }: UnitPart
   const { caseSensitive, filters, expressionFilters, timezone } = config;
   const wereIdle = stored.global === null ? (copy ?? earlierCopy) !== null : stored.global.areFiltersIdle === true;
   const filterEffects = new FilterEffects(config, wereIdle, (areFiltersIdle) => store.keep({ areFiltersIdle }));
-  const heirs = new KeptRowHeirs(stored.global?.keptRowHeirs ?? [], (keptRowHeirs) => store.keep({ keptRowHeirs }));
+  // With the checkpoint, a way back's tables outlast an export of its configuration, which lacks them.
+  const protectedNames = new Set([...(config.filteredTables ?? []), ...(stored.global?.keptRowHeirs ?? [])]);
+  const heirs = new KeptRowHeirs([...protectedNames], (keptRowHeirs) => store.keep({ keptRowHeirs }));
   const eventFilter = filterEffects.watch(createEventFilter(filters, { caseSensitive }));
   const { isFiltered, isSequenceFiltered } = scopeOfTask(config);
   const filterZone = timezone !== "" || expressionFilters.length === 0 ? timezone : await defaultZone(target, signal);

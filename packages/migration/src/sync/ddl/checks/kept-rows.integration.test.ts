@@ -60,6 +60,17 @@ test.each([
   expect(await other.sql("SELECT s FROM d.c")).toEqual([{ s: "abcdefgh" }]);
 });
 
+test("a way back still protects such a row once its configuration has been exported and imported", async () => {
+  const config = await prepare(mariadb, other, {
+    copied: "CREATE TABLE t (k INT PRIMARY KEY, s VARCHAR(9))",
+    logged: "INSERT t VALUES (2, '')",
+  });
+  await other.sql("INSERT d.t VALUES (1, 'abcdefgh')");
+  await catchUp({ ...config, filteredTables: ["`d`.`t`"] });
+  await mariadb.sql("SET sql_mode = ''; ALTER TABLE d.t MODIFY s VARCHAR(3)");
+  await expect(catchUp(config)).rejects.toThrow(/10006.*column 's'/);
+});
+
 test("nor is its NULL replaced for a primary key", async () => {
   const copied = "CREATE TABLE t (k INT PRIMARY KEY, n INT); INSERT t VALUES (1, NULL)";
   const logged = "DELETE FROM t; SET sql_mode = ''; ALTER TABLE t DROP PRIMARY KEY, ADD PRIMARY KEY (k, n)";
