@@ -20,6 +20,7 @@ test.each([
   ["ALTER IGNORE TABLE t ADD UNIQUE (v)", /36061.*other duplicates/],
   ["SET sql_mode = ''; ALTER TABLE t MODIFY s VARCHAR(3)", /10006.*column 's'/],
   ["SET STATEMENT sql_mode = '', lock_wait_timeout = 9 FOR ALTER TABLE t MODIFY s VARCHAR(3)", /10006.*column 's'/],
+  ["SET sql_mode = TRADITIONAL; SET STATEMENT sql_mode = '' FOR ALTER TABLE t MODIFY s VARCHAR(3)", /10006.*column 's'/],
   ["SET sql_mode = ''; ALTER TABLE t MODIFY s VARCHAR(20)", null],
   ["SET sql_mode = ''; ALTER TABLE t MODIFY s VARCHAR(70000)", null],
   ["ALTER IGNORE TABLE t ADD CHECK (k > 1)", /36061.*break the new rule/],
@@ -34,6 +35,13 @@ test.each([
     { k: "1", n: null, s: "abcdefgh" },
     { k: "2", n: null, s: "a" },
   ]);
+});
+
+test("without a filter, the mode of SET STATEMENT decides, not that of the source's session", async () => {
+  const copied = "CREATE TABLE t (k INT PRIMARY KEY, s VARCHAR(9)); INSERT t VALUES (1, 'abcdefgh')";
+  const logged = "SET sql_mode = TRADITIONAL; SET STATEMENT sql_mode = '' FOR ALTER TABLE t MODIFY s VARCHAR(3)";
+  await catchUp(await prepare(mariadb, other, { copied, logged }));
+  expect(await other.sql("SELECT s FROM d.t")).toEqual([{ s: "abc" }]);
 });
 
 test.each([

@@ -18,9 +18,8 @@ import { nullWhenClosed } from "../../../target/target-errors.ts";
 import { excerpt } from "../../core/excerpt.ts";
 import { sessionFacts } from "../core/ddl-session.ts";
 import { wouldPass } from "../core/judge-statement.ts";
-import { outlineEvent } from "../core/logged-statement.ts";
 import { convertsValues, effectsOfOtherRows, type RowEffect } from "../core/row-set-effects.ts";
-import { type PlaceName, withoutVariables } from "../core/written-statement.ts";
+import type { PlaceName } from "../core/written-statement.ts";
 import type { DdlHandlerOptions } from "../ddl-options.ts";
 import { passingParts } from "../logged-ddl.ts";
 
@@ -94,7 +93,5 @@ export async function strictForKeptRows(
   const conversions = parts.filter(({ changes }) => changes.some(convertsValues));
   const replacesNulls = parts.some(({ changes }) => changes.some((change) => makesNotNull(change, there)));
   if (!replacesNulls && valueLoss(conversions, there, flavor, sessionFacts(event, collationNames)) === null) return event;
-  const outline = outlineEvent(event, options);
-  const sql = outline === null ? event.sql : withoutVariables(event.sql, outline, new Set(["sql_mode"]));
-  return { ...event, sql, sqlMode: sqlMode | strictAllTables };
+  return { ...event, sqlMode: sqlMode | strictAllTables };
 }

@@ -49,8 +49,11 @@ export function concernedNames(outline: StatementOutline, defaultSchema: string)
   return [...names.values()];
 }
 
-/** Limits meant to protect the source. In the target they could abort a statement that must run. */
-const limits: ReadonlySet<string> = new Set(["lock_wait_timeout", "innodb_lock_wait_timeout", "max_statement_time"]);
+/**
+ * The limits are meant to protect the source, and in the target could abort a statement that must run.
+ * The logged session has the statement's SQL mode, and the target's session may have to be stricter.
+ */
+const droppedVariables: ReadonlySet<string> = new Set(["lock_wait_timeout", "innodb_lock_wait_timeout", "max_statement_time", "sql_mode"]);
 
 export function writtenStatement(
   logged: string,
@@ -93,7 +96,7 @@ export function writtenStatement(
     );
     text = `${before} CHARACTER SET ${tableCharset.charset} COLLATE ${tableCharset.collation}${text.slice(before.length)}`;
   }
-  text = withoutVariables(text, outline, limits);
+  text = withoutDroppedVariables(text, outline);
   // MySQL's CREATE TABLE … SELECT: the rows come by themselves, in this transaction.
   text = outline.what === "create table" ? text.replace(startTransactionClause, "") : text;
   // The target may lack the schema if table rules send all the statement's tables elsewhere.
@@ -103,9 +106,9 @@ export function writtenStatement(
   return { text, isAsLogged: text === logged, schema: needsSchema ? schema : "" };
 }
 
-/** Takes these settings out of a statement's SET STATEMENT … FOR. */
-export function withoutVariables(text: string, { variables, bodyStart }: StatementOutline, names: ReadonlySet<string>): string {
-  const kept = variables.filter(({ name }) => !names.has(name));
+/** Takes them out of a statement's SET STATEMENT … FOR. */
+function withoutDroppedVariables(text: string, { variables, bodyStart }: StatementOutline): string {
+  const kept = variables.filter(({ name }) => !droppedVariables.has(name));
   if (kept.length === variables.length) return text;
   const prefix = kept.length === 0 ? "" : `SET STATEMENT ${kept.map((variable) => variable.text).join(", ")} FOR `;
   return prefix + text.slice(bodyStart);
