@@ -53,8 +53,7 @@ export class RegionIndex {
   }
 
   sumsOf(id: StoreId): StoreSums {
-    const sums = this.#stores.getOrInsertComputed(id, () => new StoreSums());
-    return sums;
+    return this.#stores.getOrInsertComputed(id, () => new StoreSums());
   }
 
   /** The region that holds a key. */

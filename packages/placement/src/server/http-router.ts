@@ -65,8 +65,7 @@ function insert(root: Node, route: HttpRoute): void {
       at = at.parameter.node;
       continue;
     }
-    const next = at.children.getOrInsertComputed(segment, () => node());
-    at = next;
+    at = at.children.getOrInsertComputed(segment, () => node());
   }
   if (at.routes.has(route.method)) throw new Error(`two routes for ${route.method} ${route.path}`);
   at.routes.set(route.method, route);

@@ -64,10 +64,7 @@ const stepsMax = 60;
 export function* simulateRules(rules: RuleSet, regions: Iterable<RegionView>, facts: SimulationFacts): Generator<void, DryRun, void> {
   const stores = new Map(facts.stores.map((store) => [store.meta.id, store]));
   const moves = new Map<StoreId, { added: number; removed: number; addedMib: number; deltaMib: number }>();
-  const movesOf = (id: StoreId) => {
-    const entry = moves.getOrInsertComputed(id, () => ({ added: 0, removed: 0, addedMib: 0, deltaMib: 0 }));
-    return entry;
-  };
+  const movesOf = (id: StoreId) => moves.getOrInsertComputed(id, () => ({ added: 0, removed: 0, addedMib: 0, deltaMib: 0 }));
   const view: Pick<ClusterView, "store" | "stores"> = { store: (id) => stores.get(id) ?? null, stores: () => facts.stores };
   const context = {
     view,
