@@ -1,8 +1,10 @@
 /** Task file validation shared by `check-task`, `start-task` and `update-task`. */
+import { wayBackFactsOf } from "./exported-tasks.ts";
 import { inFile } from "./place.ts";
 import type { SourceConfig } from "./source-config.ts";
 import type { SubtaskConfig } from "./subtask-config.ts";
 import { makeSubtasks, parseTask, type Task } from "./task-yaml.ts";
+import { forwardTaskOf } from "./way-back-names.ts";
 
 export interface AdmittedTask {
   readonly task: Task;
@@ -20,7 +22,9 @@ export function admitTask(
 ): AdmittedTask {
   const task = parseTask(yaml, file === undefined ? {} : { file });
   return inFile(yaml, file, () => {
-    const ready = makeSubtasks(task, sources, { decrypt });
-    return { task, stored: makeSubtasks(task, sources), ready };
+    // A file that was made from a way back's may still have its comment.
+    const completed = (subtask: SubtaskConfig) => (forwardTaskOf(subtask) === null ? subtask : { ...subtask, ...wayBackFactsOf(yaml) });
+    const ready = makeSubtasks(task, sources, { decrypt }).map(completed);
+    return { task, stored: makeSubtasks(task, sources).map(completed), ready };
   });
 }

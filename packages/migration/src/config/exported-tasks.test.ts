@@ -1,4 +1,5 @@
-import { expect, test } from "vitest";
+import { describe, expect, test } from "vitest";
+import { admitTask } from "./admit-task.ts";
 import { exportedFiles, startsOf } from "./exported-tasks.ts";
 import { parseSource } from "./source-yaml.ts";
 import type { SubtaskConfig } from "./subtask-config.ts";
@@ -33,4 +34,23 @@ test("a source that was started with another target keeps it", () => {
     ["t", ["a", "c"], 1],
     ["t@b", ["b"], 2],
   ]);
+});
+
+describe("what a cutover has told a way back", () => {
+  const facts = { filteredTables: ["`d`.`a\nb`"], formerCollations: ["utf8mb4_uca1400_ai_ci"] };
+  const [[, yaml = ""] = []] = exportedFiles([{ ...subtask("t-target", 1), name: "t-back", ...facts }], () => false, {});
+  const sources = new Map([["t-target", parseSource("source-id: t-target\nfrom: { host: h, port: 1, user: u }")]]);
+  const admit = (text: string) => admitTask(text, sources, { decrypt: (password) => password });
+
+  test.each(["\n", "\r\n"])("comes back from a file whose lines end with %j", (end) => {
+    expect(admit(yaml.replaceAll("\n", end))).toMatchObject({ stored: [facts], ready: [facts] });
+  });
+
+  test("does not pass to another task that is made from its file", () => {
+    expect(admit(yaml.replace("name: t-back", "name: other")).stored[0]?.filteredTables).toBeUndefined();
+  });
+
+  test.each(["{", '{"filteredTables":"t"}', '{"name":"other"}'])("is refused as %s", (damaged) => {
+    expect(() => admit(yaml.replace(/(?<=^# way-back: ).*/m, damaged))).toThrow(/20003.*way-back/);
+  });
 });

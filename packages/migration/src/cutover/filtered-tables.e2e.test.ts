@@ -1,4 +1,6 @@
 /** Cutovers of a task with a table that is meant to differ, and so is not compared. */
+import { mkdtempDisposable } from "node:fs/promises";
+import { tmpdir } from "node:os";
 import { startMariadb } from "@skein/servers";
 import { expect, test } from "vitest";
 import { startMigration } from "./testing/migration.ts";
@@ -29,7 +31,20 @@ test("the way back needs their columns on the old side, and leaves the rows ther
   const file = cfg.replaceAll("******", source.password);
   expect(await updateTask(() => file.replace("worker-count: 16", "worker-count: 8"))).toMatchObject({ result: true });
   await target.sql("INSERT store.log VALUES (3, 'new')");
-  expect(await dmctl("validation repair t-back --all-rows")).not.toContain("--apply");
+  const expectNoRepair = async () =>
+    expect(await dmctl("validation repair t-back --all-rows")).toMatch(/`log` was not compared.*\nNo rows to repair/);
+  await expectNoRepair();
+
+  await dmctl("pause-task t-back");
+  expect(await updateTask(() => file, { inPlace: false })).toMatchObject({ result: true, sources: [{ result: true }] });
+  await dmctl("resume-task t-back");
+  await expectNoRepair();
+
+  await using folder = await mkdtempDisposable(`${tmpdir()}/skein-export-`);
+  await dmctl(`config export -p ${folder.path}`);
+  await dmctl("stop-task t-back");
+  expect(await dmctl(`config import -p ${folder.path}`)).toMatch(/not changed: a cutover.*exit 0/s);
+  await expectNoRepair();
   expect(await dmctl("cutover t --back --allow-skipped", "true")).toContain("Verdict: equal");
   expect(await source.sql("SELECT note FROM shop.log WHERE n > 1 ORDER BY n")).toEqual([{ note: "only here" }, { note: "new" }]);
 });

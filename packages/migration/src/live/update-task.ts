@@ -40,9 +40,7 @@ export async function updateInPlace(leading: Leading, admitted: AdmittedTask, re
       const before = present(source);
       const wasRestarted = cutover !== null && before.mode === "incremental" && asked.mode !== "incremental";
       const start = wasRestarted ? { mode: before.mode, meta: before.meta } : {};
-      // A task file cannot say what a cutover has told its way back.
-      const inherited = { filteredTables: before.filteredTables, formerCollations: before.formerCollations };
-      const after = { ...asked, ...start, ...inherited };
+      const after = { ...asked, ...start };
       const isStopped = leader.state.stages.get(source)?.get(task) === "Stopped";
       const losesCopy = wasRestarted || (cutover?.back === false && asked.mode !== "incremental");
       const update = { before, after, isStopped, losesCopy, wantsHistory: request["noHistory"] !== true };
@@ -50,7 +48,7 @@ export async function updateInPlace(leading: Leading, admitted: AdmittedTask, re
       return {
         source,
         task,
-        toml: subtaskToToml({ ...stored, ...start, ...inherited, until: after.until }),
+        toml: subtaskToToml({ ...stored, ...start, until: after.until }),
         ...update,
         ...(await planUpdate(context.world, update, signal)),
       };

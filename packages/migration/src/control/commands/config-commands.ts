@@ -173,6 +173,7 @@ async function importTask(context: CommandContext, task: string, file: string): 
     const { checkResult, msg } = answer;
     if (String(msg).includes("[code=36194:"))
       return "  not started: a cutover has stopped this task, and it would overwrite the side in use. To run it anyway, use `start-task`\n";
+    if (String(msg).includes("[code=43110:")) return "  not changed: a cutover of this task is under way or has stopped it\n";
     tolerate(answer, `task config ${file}`);
     if (/already exist/.test(String(msg)))
       warnings.add("  not changed: the cluster has this task already. `update-task` applies the file\n");

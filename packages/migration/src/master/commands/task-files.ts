@@ -30,13 +30,16 @@ export function taskFileCommands(
     const options = { decrypt: (password: string) => cipher.decrypt(password), ...(file === "" ? {} : { file }) };
     return admitTask(text(request, "task"), sourcesOf(leader.state), options);
   };
-  /** For a task that exists. Its file has no key for `--until`, which must stay. */
+  /** For a task that exists. Its file has no key for `--until` or for what a cutover has told a way back, which must stay. */
   const admitAgain = (leader: Leader, request: Message): AdmittedTask => {
     const admitted = admit(leader, request);
     const { name } = admitted.task;
     const present = subtasksOf(leader.state, name, sourcesOfTask(leader.state, name), (password) => password);
-    const withEnd = (each: SubtaskConfig) => ({ ...each, until: present.find(({ sourceId }) => sourceId === each.sourceId)?.until });
-    return { ...admitted, stored: admitted.stored.map(withEnd), ready: admitted.ready.map(withEnd) };
+    const completed = (each: SubtaskConfig) => {
+      const { until, filteredTables, formerCollations } = present.find(({ sourceId }) => sourceId === each.sourceId) ?? {};
+      return { ...each, until, filteredTables, formerCollations };
+    };
+    return { ...admitted, stored: admitted.stored.map(completed), ready: admitted.ready.map(completed) };
   };
   const subtasksIn = (leader: Leader) => clusterSubtasks(leader.state, (password) => cipher.decrypt(password));
 
