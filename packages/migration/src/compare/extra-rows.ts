@@ -1,6 +1,7 @@
 /** Rows that only the target has, in tables that may be meant to keep them. A repair leaves them, and a cutover may accept them. */
 import { metaName, rowsIfThere } from "../live/servers.ts";
 import { bytesOf, textOf } from "../target/core/meta-tables.ts";
+import { presentOmissions } from "../target/omission-store.ts";
 import type { LogMark } from "./change-log.ts";
 import { type KeptRows, keptRowsOf } from "./core/kept-rows.ts";
 import { describeDifference, splitTarget } from "./core/rows.ts";
@@ -28,7 +29,8 @@ export async function departedSources({ subtasks }: RunningTask, servers: Server
 }
 
 export async function readKeptRows(task: RunningTask, servers: Servers, signal: AbortSignal): Promise<KeptRows> {
-  return keptRowsOf(task.subtasks, await departedSources(task, servers, signal));
+  const { all } = await presentOmissions(servers.target.pool, task.subtasks, signal);
+  return keptRowsOf(task.subtasks, await departedSources(task, servers, signal), all);
 }
 
 /** One for each table in which the comparison has confirmed such rows. */

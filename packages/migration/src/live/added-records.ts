@@ -45,8 +45,9 @@ export async function handOverStatements(servers: Servers, split: Split, id: str
   const prefix = addedIdPrefix(config);
   const places = new Set(records.map(({ schema, table }) => `cp_schema = ${textLiteral(schema)} AND cp_table = ${textLiteral(table)}`));
   const byTable = ["syncer_checkpoint", "copy_table", "copy_chunk"].map(meta);
-  const hasWarnings = (await rowsIfThere(target, `SELECT 1 FROM ${metaName(config, "row_warning")} LIMIT 0`, signal)) !== null;
-  const others = ["copy_target", "onlineddl", ...(hasWarnings ? ["row_warning"] : [])].map(meta);
+  const others = ["copy_target", "onlineddl"].map(meta);
+  for (const suffix of ["row_warning", "omission"])
+    if ((await rowsIfThere(target, `SELECT 1 FROM ${metaName(config, suffix)} LIMIT 0`, signal)) !== null) others.push(meta(suffix));
   return [
     ...(await handOverComparisons(servers, id)),
     ...[...places].flatMap((place) =>

@@ -38,8 +38,6 @@ export interface KeptFacts {
   readonly alteredTables?: readonly AlteredTable[];
   /** See `FilterEffects`. */
   readonly areFiltersIdle?: boolean;
-  /** See `KeptRowHeirs`. */
-  readonly keptRowHeirs?: readonly string[];
   /** The `task-mode` of the run that wrote it. */
   readonly mode?: string;
 }
@@ -96,7 +94,6 @@ interface StoredFacts {
   readonly temporaryTables?: readonly string[] | undefined;
   readonly alteredTables?: readonly AlteredTable[] | undefined;
   readonly areFiltersIdle?: true | undefined;
-  readonly keptRowHeirs?: readonly string[] | undefined;
   readonly mode?: string | undefined;
 }
 
@@ -171,7 +168,6 @@ export function createCheckpointStore(target: Target, flavor: "mysql" | "mariadb
             ...(facts?.temporaryTables && { temporaryTables: facts.temporaryTables }),
             ...(facts?.alteredTables && { alteredTables: facts.alteredTables }),
             ...(facts?.areFiltersIdle && { areFiltersIdle: true }),
-            ...(facts?.keptRowHeirs && { keptRowHeirs: facts.keptRowHeirs }),
             ...(facts?.mode && { mode: facts.mode }),
           };
         } else {
@@ -200,7 +196,6 @@ export function createCheckpointStore(target: Target, flavor: "mysql" | "mariadb
         temporaryTables: kept.temporaryTables?.length === 0 ? undefined : kept.temporaryTables,
         alteredTables: kept.alteredTables?.length === 0 ? undefined : kept.alteredTables,
         areFiltersIdle: kept.areFiltersIdle === true || undefined,
-        keptRowHeirs: kept.keptRowHeirs?.length === 0 ? undefined : kept.keptRowHeirs,
         mode: kept.mode,
       };
       return upsert("", "", position, safe, server === null ? null : JSON.stringify(facts), true);

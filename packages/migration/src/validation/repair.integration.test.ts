@@ -1,7 +1,7 @@
 import { type DatabaseServer, startMariadb, startMysql } from "@skein/servers";
 import { afterAll, beforeAll, describe, expect, test } from "vitest";
 import type { SubtaskConfig } from "../config/subtask-config.ts";
-import { comparingRows, prepare } from "../sync/testing/history.ts";
+import { catchUp, comparingRows, prepare, skipNext } from "../sync/testing/history.ts";
 import { comparedWarnings, never, start, synced, world } from "../sync/testing/running-unit.ts";
 import { subtaskStatus } from "../worker/status.ts";
 import { repair } from "./repair.ts";
@@ -83,6 +83,23 @@ describe("rows that only the target has", () => {
     expect(await ids()).toBe("1,2,7");
     expect((await repairWith(true)).remaining).toEqual([]);
     expect(await ids()).toBe("1,2");
+  });
+
+  test.each(["a former filter", "`binlog skip`"])("are protected if %s has kept them, until a repair finds none", async (reason) => {
+    const isSkipped = reason.includes("skip");
+    const copied = "CREATE TABLE t (id INT PRIMARY KEY, s VARCHAR(9)); INSERT t VALUES (7, '')";
+    const config = await prepare(source, target, { copied, logged: isSkipped ? "DO 0" : "DELETE FROM t" });
+    if (!isSkipped) await catchUp({ ...config, ...ignoring("t", "delete") });
+    await using task = runningTask(config);
+    await (isSkipped ? skipNext(task.running, config, source, "TRUNCATE d.t") : synced(task.running, config));
+
+    const { plan, remaining } = await repair(task, { allRows: true, apply: "" }, never);
+    expect({ plan, remaining }).toEqual({ plan: "", remaining: [expect.stringMatching(`id="7".*${reason}.*--delete-extra`)] });
+    const asked = { allRows: true, deleteExtra: true };
+    await repair(task, { ...asked, apply: (await repair(task, { ...asked, apply: "" }, never)).plan }, never);
+    await source.sql("INSERT d.t VALUES (1, 'abcdefgh'); SET sql_mode = ''; ALTER TABLE d.t MODIFY s VARCHAR(3)");
+    await synced(task.running, config);
+    expect(await target.sql("SELECT * FROM d.t")).toEqual([{ id: "1", s: "abc" }]);
   });
 
   test.each([

@@ -15,6 +15,7 @@ import { dmErrors } from "../errors.ts";
 import { packetBytesSpare } from "../sync/rows/core/statement-groups.ts";
 import { textOf } from "../target/core/meta-tables.ts";
 import { lenientMode, strictMode } from "../target/core/strictness.ts";
+import { presentOmissions } from "../target/omission-store.ts";
 import { presentWarnings } from "../target/row-warning-store.ts";
 import { codedTargetError, duplicateIn } from "../target/target-errors.ts";
 import { repairedRows, repairStatements } from "./core/repair-statements.ts";
@@ -49,6 +50,7 @@ export async function repair(task: RunningTask, request: RepairRequest, signal: 
   const drained = () => drain(task, servers, signal);
   const starts = await drained();
   const warnings = await presentWarnings(servers.target.pool, task.subtasks, signal);
+  const omissions = await presentOmissions(servers.target.pool, task.subtasks, signal);
   const live = await openTaskComparison(task, servers, starts, signal);
   const errors = await reopenErrors(task, servers, live, signal);
   if (request.allRows) for (const { ledger } of live.tables.values()) ledger.needsScan = true;
@@ -67,7 +69,11 @@ export async function repair(task: RunningTask, request: RepairRequest, signal: 
   const plan = planned.length === 0 ? "" : hexDigest("sha256", Buffer.from(rows.map(stepOf).toSorted().join("\n"))).slice(0, 12);
   const lines = describePlan(rows);
   // A warning's table may have been renamed or have passed its rows on, so only the whole task can prove it wrong.
-  const clearIfEqual = async () => (request.allRows && remaining([]).length === 0 ? await warnings.clear() : []);
+  const clearIfEqual = async () => {
+    if (!request.allRows || remaining([]).length > 0) return [];
+    await omissions.clear();
+    return await warnings.clear();
+  };
   if (request.apply === "") return { plan, lines, repaired: 0, remaining: remaining(planned), cleared: await clearIfEqual() };
   if (request.apply !== plan) throw dmErrors.repairPlanChanged([]);
 

@@ -1,23 +1,29 @@
 /** Why a table of the target may be meant to have rows that no source has. The target may hold their only copy. */
-import { anyCase } from "@skein/mysql";
+import { anyCase, quoteTable } from "@skein/mysql";
 import type { SubtaskConfig } from "../../config/subtask-config.ts";
 import { isPlainName } from "../../filter/core/name-pattern.ts";
-import type { Pairing } from "../catalog.ts";
+import type { Omission } from "../../target/omission-store.ts";
+import type { Pairing, TablePlace } from "../catalog.ts";
 
 /** Null if such rows are plain differences. */
 export type KeptRows = (pairing: Pick<Pairing, "sources" | "target">) => string | null;
 
 /** `departed`: the sources that have written to the target, but are no longer in the task. */
-export function keptRowsOf(subtasks: readonly SubtaskConfig[], departed: readonly string[]): KeptRows {
+export function keptRowsOf(subtasks: readonly SubtaskConfig[], departed: readonly string[], omissions: readonly Omission[]): KeptRows {
   // Kept rows leave the filtered table when it is renamed, and stay in its children when their keys are dropped.
   const hasFilters = subtasks.some(
     ({ filters, expressionFilters, filteredTables = [] }) => filters.length + expressionFilters.length + filteredTables.length > 0,
   );
+  const hadFilters = omissions.some(({ cause }) => cause !== "operator");
+  const omitted = new Set(omissions.map(({ table }) => anyCase(table)));
+  const isOmitted = ({ schema, name }: TablePlace) => [name, ""].some((each) => omitted.has(anyCase(quoteTable(schema, each))));
   const routes = subtasks.flatMap((config) => (onlyRenamesSchemas(config) ? [] : config.routes));
   const fits = (routed: string, name: string) => routed === "" || anyCase(routed) === anyCase(name);
   return ({ sources, target }) => {
     if (departed.length > 0) return `they may be those of source ${departed.join(" or ")}, which has left the task`;
     if (hasFilters) return "a filter may have kept them";
+    if (hadFilters) return "a former filter may have kept them";
+    if (sources.some(isOmitted)) return "`binlog skip` or `binlog replace` may have kept them";
     const isRouteTarget = routes.some(
       ({ targetSchema, targetTable }) => fits(targetSchema, target.schema) && fits(targetTable, target.name),
     );

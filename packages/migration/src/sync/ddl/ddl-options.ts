@@ -14,12 +14,13 @@ import type { Operators } from "../core/operators.ts";
 import type { ComparisonQueue } from "../guards/core/altered-tables.ts";
 import type { DefinitionGuard } from "../guards/definition-guard.ts";
 import type { LogHistory } from "../log/log-history.ts";
+import type { Omissions } from "../omissions.ts";
 import type { ShadowRows } from "../online/core/shadow-rows.ts";
 import type { TablePlaces } from "../rows/core/table-places.ts";
 import type { PendingAlters } from "../tables/pending-alters.ts";
 import type { Tables } from "../tables/tables.ts";
-import type { KeptRowHeirs } from "./core/kept-row-heirs.ts";
 import type { TemporaryTables } from "./core/temporary-tables.ts";
+import type { PlaceName } from "./core/written-statement.ts";
 import type { NameFolding } from "./server-defaults.ts";
 
 export interface DdlHandlerOptions {
@@ -44,11 +45,11 @@ export interface DdlHandlerOptions {
   readonly expressionFilter: ExpressionFilter;
   /** The task omits some of the table's rows or changes. */
   readonly isFiltered: (schema: string, table: string) => boolean;
-  /** Also by a statement that a filter has held back. */
-  readonly mayHaveKeptRows: (schema: string, table: string) => boolean;
+  /** By the task's present filters, also through a statement that they have held back. */
+  readonly isMeantToKeepRows: (table: PlaceName) => boolean;
   /** A filter may omit deletes, and so keep the children of any table that it names, and theirs. */
   readonly omitsCascades: boolean;
-  readonly heirs: KeptRowHeirs;
+  readonly omissions: Omissions;
   readonly router: Router;
   readonly online: OnlineDdl | null;
   readonly shadowRows: ShadowRows;

@@ -20,7 +20,7 @@ import { isSignedRetreat, ToolRuns } from "../online/tool-runs.ts";
 import { isCreatedByTool, isDroppedForSwap, isSwappedNext } from "../online/tool-steps.ts";
 import { keyOf } from "../rows/core/table-key.ts";
 import { refuseRowStatement, refuseWritingQuery, warnOfSkippedRows } from "../rows/row-statements.ts";
-import { followKeptRows, warnOfFilteredRows } from "./checks/filtered-rows.ts";
+import { warnOfFilteredRows } from "./checks/filtered-rows.ts";
 import { refuseAlterOfFilteredRows, strictForKeptRows } from "./checks/kept-rows.ts";
 import { warnOfOvertakenFilters } from "./checks/overtaken-filters.ts";
 import { refuseOwnValues, refuseRewrite } from "./checks/refused-alters.ts";
@@ -54,6 +54,7 @@ import { followReplacedIndexes } from "./follow-indexes.ts";
 import { correctGeneratedCreate } from "./generated-create.ts";
 import { dropLaterKeys, restoreLaterKeys } from "./later-keys.ts";
 import { LoggedDdl } from "./logged-ddl.ts";
+import { noteOmissions } from "./note-omissions.ts";
 import { OtherSpellings } from "./other-spellings.ts";
 import { hasOtherNames, ReadBack } from "./read-back.ts";
 import { RebuiltDdl } from "./rebuilt/rebuilt-ddl.ts";
@@ -106,13 +107,15 @@ export class DdlHandler {
   }
 
   async handle(given: QueryEvent, place: EventPlace, signal: AbortSignal): Promise<DdlOutcome> {
-    const { shards, definitions, temporary, places, operators } = this.#options;
+    const { shards, definitions, temporary, places, operators, omissions } = this.#options;
     const zoned = await this.#zones.withBoundZone(given, signal);
     const corrected = await correctGeneratedCreate(this.#options, zoned, signal);
     // Shards compare their statements as they were written.
     const { event: timed, settled } =
       shards === null ? await this.#zones.withSameMoments(corrected, this.#options, signal) : { event: corrected, settled: null };
     const written = new LoggedDdl(this.#options, timed);
+    const isFollowed = written.outline !== null && treatmentOf(written.outline).kind === "follow";
+    if (isFollowed) await omissions.refresh(signal);
     const [altered] = written.outline?.what === "alter table" ? concernedNames(written.outline, written.event.schema) : [];
     const event =
       altered === undefined
@@ -124,10 +127,9 @@ export class DdlHandler {
     if (outline !== null && temporary.changes(outline, event)) return nothingDone;
     if (altered !== undefined && (await this.#maintainsNothing(altered, logged, signal))) return nothingDone;
     // Also if a filter or an operator keeps the statement from the target.
-    if (outline !== null && treatmentOf(outline).kind === "follow") {
+    if (outline !== null && isFollowed) {
       definitions.mark(concernedNames(outline, event.schema));
       warnOfFilteredRows(this.#options, outline, event);
-      followKeptRows(this.#options, outline, event);
       warnOfSystemNames(this.#options, outline, event);
       warnOfOvertakenFilters(this.#options, () => logged.tryStatements(), event);
     }
@@ -150,10 +152,16 @@ export class DdlHandler {
       mayAlter ? concernedNames(outline, event.schema) : [],
       signal,
     );
+    const isInstructed = operators.at(place.start).some(({ kind }) => kind !== "inject");
     const outcome = await (shards === null
       ? this.#instructed(logged, place.start, null, signal)
       : this.#sharded(shards, logged, place, signal));
-    if (outline !== null && treatmentOf(outline).kind === "follow") await this.#restoreKeys(outline, event, signal);
+    if (outline !== null && isFollowed) {
+      noteOmissions(this.#options, outline, logged, isInstructed);
+      // Not left to the next checkpoint, since a repair may begin as soon as the statement counts as applied.
+      await omissions.save(signal);
+      await this.#restoreKeys(outline, event, signal);
+    }
     if (outline?.what === "create table" && outcome.executed > 0) await startCounter(this.#options, logged, signal);
     await noteAlteredTables(this.#options, logged, outcome.changes, signal);
     if (outcome.executed > 0)

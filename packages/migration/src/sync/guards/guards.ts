@@ -23,7 +23,7 @@ import { SyncedGuard } from "./synced-guard.ts";
 import { watchReplicas } from "./watch-replicas.ts";
 
 export interface GuardedRun
-  extends Pick<RowGuardOptions, "subtasks" | "pace" | "target" | "router" | "mayHaveKeptRows" | "filterEffects">,
+  extends Pick<RowGuardOptions, "subtasks" | "pace" | "target" | "router" | "isMeantToKeepRows" | "filterEffects">,
     Pick<Replication, "filter" | "foldName"> {
   readonly link: SourceLink;
   readonly flavor: "mysql" | "mariadb";

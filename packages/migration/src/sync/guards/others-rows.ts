@@ -7,21 +7,22 @@ import type { SubtaskConfig } from "../../config/subtask-config.ts";
 import type { TaskSubtasks } from "../../shard/key-collisions.ts";
 import { textLiteral, textOf } from "../../target/core/meta-tables.ts";
 import type { Target } from "../../target/target.ts";
+import type { PlaceName } from "../ddl/core/written-statement.ts";
 import type { Tables } from "../tables/tables.ts";
 
 interface Task {
   readonly config: SubtaskConfig;
   readonly subtasks: TaskSubtasks | undefined;
   readonly target: Target;
-  readonly mayHaveKeptRows: (schema: string, table: string) => boolean;
+  readonly isMeantToKeepRows: (table: PlaceName) => boolean;
   readonly tables: Pick<Tables, "originOf">;
 }
 
 /** Other tasks and sources, tables that are dropped or being added, and ignored statements leave such rows. */
 export async function mayHaveOthersRows(task: Task, { id, sources }: Pairing, signal: AbortSignal): Promise<boolean> {
-  const { config, subtasks, tables, mayHaveKeptRows } = task;
+  const { config, subtasks, tables, isMeantToKeepRows } = task;
   if (config.shardMode !== "" || ((await subtasks?.(signal))?.length ?? 1) > 1) return true;
-  if (sources.some(({ schema, name }) => mayHaveKeptRows(schema, name))) return true;
+  if (sources.some(isMeantToKeepRows)) return true;
   if (sources.every((source) => nameOf(source) === id)) return false;
   const wasEmpty = config.mode === "all" && sources.every(({ schema, name }) => !tables.originOf(schema, name).hadRows);
   return !wasEmpty || !onlyRenamesSchemas(config) || (await hasOtherTasks(task, signal));

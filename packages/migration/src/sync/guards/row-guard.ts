@@ -28,6 +28,7 @@ import type { TaskSubtasks } from "../../shard/key-collisions.ts";
 import { comparedKey, countedKey, surplusKey } from "../../target/row-warning-store.ts";
 import type { Target } from "../../target/target.ts";
 import type { FilterEffects } from "../ddl/core/filter-effects.ts";
+import type { PlaceName } from "../ddl/core/written-statement.ts";
 import type { WrittenRows } from "../rows/core/written-rows.ts";
 import type { Tables } from "../tables/tables.ts";
 import { untilCaughtUp } from "./caught-up.ts";
@@ -47,7 +48,7 @@ export interface RowGuardOptions {
   readonly target: Target;
   readonly isOtherFamily: boolean;
   readonly router: Router;
-  readonly mayHaveKeptRows: (schema: string, table: string) => boolean;
+  readonly isMeantToKeepRows: (table: PlaceName) => boolean;
   readonly filterEffects: Pick<FilterEffects, "areIdle">;
   readonly tables: Pick<Tables, "isWanted" | "originOf">;
   readonly hasApplied: (position: Position) => boolean;

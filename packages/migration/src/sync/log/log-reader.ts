@@ -23,6 +23,7 @@ import type { SourceShards } from "../../shard/source-shards.ts";
 import type { Operators } from "../core/operators.ts";
 import { mayMoveWords } from "../ddl/core/moved-words.ts";
 import type { DefinitionGuard } from "../guards/definition-guard.ts";
+import type { Omissions } from "../omissions.ts";
 import type { ShadowRows } from "../online/core/shadow-rows.ts";
 import type { Progress } from "../progress.ts";
 import type { Applier } from "../rows/applier.ts";
@@ -56,6 +57,7 @@ export interface LogReaderOptions {
   readonly shards?: Pick<SourceShards, "skips"> | null;
   readonly definitions?: Pick<DefinitionGuard, "warn">;
   readonly doubts?: RowDoubts;
+  readonly omissions?: Pick<Omissions, "noteOnce">;
   /** Absent if no rows are compared. */
   readonly written?: WrittenRows | undefined;
   readonly shadowRows?: ShadowRows;
@@ -101,6 +103,8 @@ const noChanges: ReadonlyMap<string, number> = new Map();
 
 export class LogReader {
   readonly #options: LogReaderOptions;
+  /** Spares each filtered event the making of a key. */
+  readonly #omitted = new WeakSet<TableState>();
   readonly #sequences = new SequenceStates();
   readonly #delay = new BatchDelay();
   readonly #limits: HoldLimits;
@@ -445,7 +449,10 @@ export class LogReader {
     const { rows } = state;
     if (rows === null) return null;
     // A versioned table logs a delete as an update, and an update with an insert, so its changes are judged once they are decoded.
-    if (rows.periodEnd === null && isIgnored(state, action)) return null;
+    if (rows.periodEnd === null && isIgnored(state, action)) {
+      this.#noteOmission(state);
+      return null;
+    }
     guard.observe(at, event.timestamp);
     const isPartial =
       !rows.decoder.isComplete(event) ||
@@ -476,8 +483,9 @@ export class LogReader {
     const mayBeApplied = mayBeCopied || guard.overlaps(at);
     let isEmpty = true;
     for (const run of rows.periodEnd === null ? [{ action, rows: changes }] : presentChanges({ action, rows: changes }, rows.periodEnd)) {
-      if (run.rows.length === 0 || isIgnored(state, run.action)) continue;
-      const kept = filter === null ? run.rows : keptRows(run.action, run.rows, filter);
+      if (run.rows.length === 0) continue;
+      const kept = isIgnored(state, run.action) ? [] : filter === null ? run.rows : keptRows(run.action, run.rows, filter);
+      if (kept.length < run.rows.length) this.#noteOmission(state);
       if (kept.length === 0) continue;
       isEmpty = false;
       if (mayBeCopied) doubts?.replayed(plan, run.action);
@@ -494,6 +502,12 @@ export class LogReader {
     applier.advance({ end: at.end, gtid: transaction.gtid, rowsEvent: number, changes: transaction.changes }, false);
     // A large transaction is applied in parts anyway; small ones keep the process busy for less time at once.
     return (transaction.heldBytes > largeTransactionBytesMin ? applier.isFull : applier.isOverfull) ? applier.dispatch() : null;
+  }
+
+  #noteOmission(state: TableState): void {
+    if (this.#omitted.has(state)) return;
+    this.#omitted.add(state);
+    this.#options.omissions?.noteOnce({ table: quoteTable(state.schema, state.table), cause: "filter" });
   }
 
   #warnOfSavepoint({ schema, table }: TableState): void {

@@ -43,7 +43,7 @@ export async function buildPipeline(unit: UnitParts, run: Run, signal: AbortSign
   const guard = new PositionGuard({ order, overlapEnd, always: config.syncer.safeMode, safeUntil, safeUntilSeconds });
   const filters = await createRunFilters(unit, run, signal);
   const tableParts = await openTables(unit, run, filters, signal);
-  const rowParts = await openRows(unit, run, { ...tableParts, guard }, signal);
+  const rowParts = await openRows(unit, run, { ...filters, ...tableParts, guard }, signal);
   latest.applier = rowParts.applier;
   latest.shards = tableParts.shards;
   progress.begin(run.master, run.target, rowParts.applier);
@@ -98,7 +98,7 @@ async function openTables(unit: UnitParts, run: Run, { eventFilter, expressionFi
 async function openRows(
   { world, config, order, operators, guards: { definitions, warnings } }: UnitParts,
   { source, target, store, stored, start, structures, tracker, placedCopy }: Run,
-  { tables, shards, guard }: TableParts & { readonly guard: PositionGuard },
+  { tables, shards, guard, omissions }: RunFilters & TableParts & { readonly guard: PositionGuard },
   signal: AbortSignal,
 ) {
   const uncompared = stored.global?.alteredTables ?? [];
@@ -123,7 +123,10 @@ async function openRows(
     },
     onMiss: (plans) => doubts.missed(plans),
     onRace: (plan) => doubts.raced(plan),
-    beforeCheckpoint: () => warnings.saveNew(target, signal),
+    beforeCheckpoint: async () => {
+      await warnings.saveNew(target, signal);
+      await omissions.save(signal);
+    },
     extraStatements: () => tables.takeUnsaved().map((table) => structures.keepStatement(table, applier.applied)),
     hasUrgentStatements: () => tables.hasWitnessed,
     placeStatement: ({ schema, table }, place) => structures.placeStatement(schema, table, place, tracker.table(schema, table)),
@@ -140,7 +143,7 @@ function createStatements(
 ) {
   const { flavor, defaults, collationNames, tracker, target, foldName, filter, router, online, store, structures } = run;
   const { pending, history, tables, shards, altered, applier, guard } = parts;
-  const { eventFilter, operatorFilter, expressionFilter, isFiltered, mayHaveKeptRows, omitsCascades, heirs } = parts;
+  const { eventFilter, operatorFilter, expressionFilter, isFiltered, isMeantToKeepRows, omitsCascades, omissions } = parts;
   const shadowRows = new ShadowRows();
   const ofTask = selectionOf(config).filter;
   const removed = [...run.stored.tables, ...(copy?.tables ?? [])].filter(({ schema, table }) => !ofTask.tableAllowed(schema, table));
@@ -162,9 +165,9 @@ function createStatements(
       operatorFilter,
       expressionFilter,
       isFiltered,
-      mayHaveKeptRows,
+      isMeantToKeepRows,
       omitsCascades,
-      heirs,
+      omissions,
       router,
       online,
       shadowRows,

@@ -4,8 +4,9 @@ import { scopeOfTask } from "../../compare/core/scope.ts";
 import { createExpressionFilter } from "../../expression/core/expression-filter.ts";
 import { concernsRows, createEventFilter } from "../../filter/core/event-filter.ts";
 import { FilterEffects } from "../ddl/core/filter-effects.ts";
-import { KeptRowHeirs } from "../ddl/core/kept-row-heirs.ts";
+import type { PlaceName } from "../ddl/core/written-statement.ts";
 import { defaultZone } from "../ddl/time-zones.ts";
+import { Omissions } from "../omissions.ts";
 import type { Run } from "./open-run.ts";
 import type { UnitParts } from "./unit-parts.ts";
 
@@ -16,9 +17,10 @@ export async function createRunFilters({ world, config, copy, guards }: UnitPart
   const { caseSensitive, filters, expressionFilters, timezone } = config;
   const wereIdle = stored.global === null ? (copy ?? earlierCopy) !== null : stored.global.areFiltersIdle === true;
   const filterEffects = new FilterEffects(config, wereIdle, (areFiltersIdle) => store.keep({ areFiltersIdle }));
-  // With the checkpoint, a way back's tables outlast an export of its configuration, which lacks them.
-  const protectedNames = new Set([...(config.filteredTables ?? []), ...(stored.global?.keptRowHeirs ?? [])]);
-  const heirs = new KeptRowHeirs([...protectedNames], (keptRowHeirs) => store.keep({ keptRowHeirs }));
+  const omissions = new Omissions(target, config);
+  await omissions.load(signal);
+  // In the target, a way back's tables outlast a file that lacks them.
+  for (const table of config.filteredTables ?? []) omissions.noteOnce({ table, cause: "inherited" });
   const eventFilter = filterEffects.watch(createEventFilter(filters, { caseSensitive }));
   const { isFiltered, isSequenceFiltered } = scopeOfTask(config);
   const filterZone = timezone !== "" || expressionFilters.length === 0 ? timezone : await defaultZone(target, signal);
@@ -40,8 +42,10 @@ export async function createRunFilters({ world, config, copy, guards }: UnitPart
     isFiltered,
     isSequenceFiltered,
     omitsCascades: filters.some(concernsRows) || expressionFilters.some(({ deleteValueExpr }) => deleteValueExpr !== ""),
-    heirs,
-    mayHaveKeptRows: (schema: string, table: string) =>
-      isFiltered(schema, table) || heirs.has({ schema, name: table }) || (!filterEffects.areIdle && eventFilter.hasRulesFor(schema, table)),
+    omissions,
+    isMeantToKeepRows: ({ schema, name }: PlaceName) =>
+      isFiltered(schema, name) ||
+      (!filterEffects.areIdle && eventFilter.hasRulesFor(schema, name)) ||
+      omissions.causesOf({ schema, name }).includes("inherited"),
   };
 }

@@ -61,7 +61,7 @@ export class RunLog {
     ];
   }
 
-  createReader({ applier, guard, tables, shards, doubts, altered, shadowRows, statements, history }: Pipeline): LogReader {
+  createReader({ applier, guard, tables, shards, doubts, altered, shadowRows, statements, history, omissions }: Pipeline): LogReader {
     const { world, log, order, operators, progress, guards } = this.#unit;
     const { start, store, structures } = this.#run;
     const watermarks = watermarksOf(this.#run.placedCopy);
@@ -77,6 +77,7 @@ export class RunLog {
       shards,
       definitions: guards.definitions,
       doubts,
+      omissions,
       written: altered === null ? undefined : guards.written,
       shadowRows,
       places: structures.places,

@@ -12,7 +12,7 @@ import { createLoadUnit } from "../../copy/dump/load-unit.ts";
 import { endpointOf } from "../../endpoint.ts";
 import { testSubtask } from "../../testing/subtask.ts";
 import type { CopyWatermarks } from "../tables/tables.ts";
-import { comparedWarnings, expectEqual, never, start, synced, world } from "./running-unit.ts";
+import { comparedWarnings, expectEqual, never, type Running, start, synced, world } from "./running-unit.ts";
 
 export interface History {
   /** Tables that the user created in the target. */
@@ -51,6 +51,15 @@ export async function catchUp(config: SubtaskConfig, inWorld = world, copy: Copy
   } finally {
     await running.kill();
   }
+}
+
+/** Runs the statements in a MariaDB source, with `binlog skip` set for the first of them. */
+export async function skipNext(running: Running, config: SubtaskConfig, source: DatabaseServer, sql: string): Promise<void> {
+  await synced(running, config);
+  const [end] = await source.sql("SHOW MASTER STATUS");
+  await running.unit.handleError({ op: "Skip", binlogPos: `${end?.["File"]}:${end?.["Position"]}`, sqls: [] });
+  await source.sql(sql);
+  await synced(running, config);
 }
 
 export async function check(source: DatabaseServer, target: DatabaseServer, history: History): Promise<void> {

@@ -7,6 +7,7 @@ import { answer } from "./schema-answers.ts";
 import type { SchemaServer } from "./schema-server.ts";
 
 const stepTable = "dm_meta.task_ddl_step";
+const omissionTable = "dm_meta.task_omission";
 
 /** Settles when the write's turn comes, and never for a worker that has died. */
 export type Gate = (write: "transaction" | "ddl") => Promise<GateAnswer>;
@@ -20,10 +21,11 @@ export class SchemaTarget extends MemoryTarget {
     this.#server = server;
     this.#gate = gate;
     if (!server.data.tables.has(stepTable)) server.data.create(stepTable, [["id"]]);
+    if (!server.data.tables.has(omissionTable)) server.data.create(omissionTable, [["id", "source_table", "cause"]]);
   }
 
   override async query(sql: string): Promise<ResultSet> {
-    if (sql.includes("syncer_checkpoint")) return await super.query(sql);
+    if (/syncer_checkpoint|task_omission/.test(sql)) return await super.query(sql);
     if (!sql.includes("ddl_step")) return answer(this.#server, sql);
     const text = (literal = "") => literal.replace(/^_utf8mb4'(.*)'$/s, "$1").replace(/\\(.)|'(')/gs, "$1$2");
     return { columns: [], rows: this.#server.rowsOf(stepTable).map(({ place, step, before }) => [place, step, before].map(text)) };

@@ -9,11 +9,11 @@ import { selectionOf } from "../../filter/core/table-selection.ts";
 import { createCheckpointStore } from "../../target/checkpoint-store.ts";
 import type { Target } from "../../target/target.ts";
 import { Operators } from "../core/operators.ts";
-import { KeptRowHeirs } from "../ddl/core/kept-row-heirs.ts";
 import { TemporaryTables } from "../ddl/core/temporary-tables.ts";
 import { LogOrder } from "../log/core/log-order.ts";
 import { PositionGuard } from "../log/core/position-guard.ts";
 import { LogReader } from "../log/log-reader.ts";
+import { Omissions } from "../omissions.ts";
 import { ShadowRows } from "../online/core/shadow-rows.ts";
 import { Progress } from "../progress.ts";
 import { Applier } from "../rows/applier.ts";
@@ -85,6 +85,8 @@ export async function replicate(world: World, config: SubtaskConfig, history: Sc
     signal,
   });
   const { isFiltered } = scopeOfTask(config);
+  const omissions = new Omissions(target, config);
+  await omissions.load(signal);
   const operators = new Operators();
   const progress = new Progress(world, log, new SourceLink(world, config), order);
   const statements = new Statements({
@@ -100,8 +102,8 @@ export async function replicate(world: World, config: SubtaskConfig, history: Sc
       isFiltered,
       isLeftOutAsSystemTable: () => false,
       omitsCascades: false,
-      heirs: new KeptRowHeirs([], () => {}),
-      mayHaveKeptRows: (schema, table) => isFiltered(schema, table) || eventFilter.hasRulesFor(schema, table),
+      omissions,
+      isMeantToKeepRows: ({ schema, name }) => isFiltered(schema, name) || eventFilter.hasRulesFor(schema, name),
       shadowRows: new ShadowRows(),
       operators,
       taskTables: async () => [],

@@ -31,6 +31,7 @@ export const metaTableSuffixes = [
   "commit_mark",
   "ddl_step",
   "row_warning",
+  "omission",
   "shard_group",
   "shard_source",
 ] as const;

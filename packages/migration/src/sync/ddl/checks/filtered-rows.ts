@@ -40,12 +40,3 @@ export function warnOfFilteredRows(
       definitions.warn(names.join(), () => dmErrors.rowsInDoubt([names[0], reason]));
   }
 }
-
-/** Extends the protection of kept rows to the tables that the statement moves them to. */
-export function followKeptRows({ mayHaveKeptRows, heirs, online }: DdlHandlerOptions, outline: StatementOutline, event: QueryEvent): void {
-  for (const { from, to } of [...exchangesOf(outline, event.schema), ...renamesOf(outline, event.schema)]) {
-    // The target's table keeps its name and its rows.
-    if (online?.isToolRename(from.schema, from.name, to.name) === true) continue;
-    if (mayHaveKeptRows(from.schema, from.name) && !mayHaveKeptRows(to.schema, to.name)) heirs.add(to);
-  }
-}

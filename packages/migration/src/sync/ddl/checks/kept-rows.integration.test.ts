@@ -1,8 +1,8 @@
 /** Rows that a filter, a skip or a change of the task has left in the target and not in the source. */
 import { expect, test } from "vitest";
-import { catchUp, prepare } from "../../testing/history.ts";
+import { catchUp, prepare, skipNext } from "../../testing/history.ts";
 import { mariadb, mysql, other, useLeanServers } from "../../testing/lean-servers.ts";
-import { comparedWarnings, start, synced } from "../../testing/running-unit.ts";
+import { comparedWarnings, start } from "../../testing/running-unit.ts";
 
 useLeanServers("mariadb", "other", "mysql");
 
@@ -79,6 +79,58 @@ test("a way back still protects such a row once its configuration has been expor
   await expect(catchUp(config)).rejects.toThrow(/10006.*column 's'/);
 });
 
+const deleteRule = { name: "e", schema: "d", table: "t", insertValueExpr: "", updateOldValueExpr: "", updateNewValueExpr: "" };
+const anyTable = (...events: string[]) => ({ filters: [{ ...ruleFor(events, "Ignore"), tablePattern: "" }] });
+const family = `CREATE TABLE t (k INT PRIMARY KEY, s VARCHAR(9)); INSERT t VALUES (1, 'abcdefgh');
+  CREATE TABLE c (k INT PRIMARY KEY, s VARCHAR(9), FOREIGN KEY (k) REFERENCES t (k) ON DELETE CASCADE); INSERT c SELECT * FROM t;
+  CREATE TABLE p (k INT PRIMARY KEY, s VARCHAR(9)) PARTITION BY LIST (k) (PARTITION one VALUES IN (1), PARTITION two VALUES IN (2));
+  INSERT p SELECT * FROM t`;
+const anew = "CREATE TABLE p (k INT PRIMARY KEY, s VARCHAR(9))";
+
+test.each([
+  ["DELETE FROM t", "t", anyTable("delete")],
+  ["DELETE FROM t", "c", anyTable("delete")],
+  ["DELETE FROM t", "t", { expressionFilters: [{ ...deleteRule, deleteValueExpr: "k = 1" }] }],
+  ["UPDATE p SET k = 2, s = ''", "p", anyTable("update")],
+  ["TRUNCATE p", "p", anyTable("truncate table")],
+  ["ALTER TABLE p TRUNCATE PARTITION one", "p", anyTable("truncate table partition")],
+  [`DROP TABLE p; ${anew}`, "p", anyTable("drop table")],
+  [`DROP DATABASE d; CREATE DATABASE d; USE d; ${anew}`, "p", anyTable("drop database")],
+  [`DROP DATABASE d; CREATE DATABASE d; USE d; ${anew}`, "p", { filters: [{ ...ruleFor(["drop table"], "Ignore"), tablePattern: "p" }] }],
+  ["TRUNCATE p; RENAME TABLE p TO q", "q", anyTable("truncate table")],
+])("what a filter has left of %s stays protected in %s once the filter is removed (case %#)", async (logged, table, filters) => {
+  const config = await prepare(mariadb, other, { copied: family, logged });
+  await catchUp({ ...config, ...filters });
+  await mariadb.sql(`SET sql_mode = ''; ALTER TABLE d.${table} MODIFY s VARCHAR(3)`);
+  await expect(catchUp(config)).rejects.toThrow(/10006.*column 's'/);
+  expect(await other.sql(`SELECT s FROM d.${table}`)).toEqual([{ s: "abcdefgh" }]);
+});
+
+test("a removed filter that has left out nothing of a table does not hold up its ALTER", async () => {
+  const config = await prepare(mariadb, other, { copied: family, logged: "DELETE FROM t" });
+  await catchUp({ ...config, ...anyTable("delete") });
+  await mariadb.sql("SET sql_mode = ''; ALTER TABLE d.p MODIFY s VARCHAR(3)");
+  await catchUp(config);
+  expect(await other.sql("SELECT s FROM d.p")).toEqual([{ s: "abc" }]);
+});
+
+test.each([
+  ["TRUNCATE d.p", "SET sql_mode = ''; ALTER TABLE d.p MODIFY s VARCHAR(3)", /10006.*column 's'/],
+  ["TRUNCATE d.p", "ALTER IGNORE TABLE d.p ADD CHECK (k > 1)", /36061.*binlog skip.*break the new rule/],
+  ["TRUNCATE d.p", "RENAME TABLE d.p TO d.q; ALTER IGNORE TABLE d.q ADD CHECK (k > 1)", /36061.*binlog skip.*break the new rule/],
+  ["ALTER TABLE d.p ADD KEY (s)", "SET sql_mode = ''; ALTER TABLE d.p MODIFY s VARCHAR(3)", null],
+])("after `binlog skip` of %s, the next run meets %s with %s", async (skipped, alter, problem) => {
+  const config = await prepare(mariadb, other, { copied: family, logged: "DO 0" });
+  const running = start(config);
+  try {
+    await skipNext(running, config, mariadb, skipped);
+  } finally {
+    await running.kill();
+  }
+  await mariadb.sql(alter);
+  await (problem === null ? catchUp(config) : expect(catchUp(config)).rejects.toThrow(problem));
+});
+
 test("nor is its NULL replaced for a primary key", async () => {
   const copied = "CREATE TABLE t (k INT PRIMARY KEY, n INT); INSERT t VALUES (1, NULL)";
   const logged = "DELETE FROM t; SET sql_mode = ''; ALTER TABLE t DROP PRIMARY KEY, ADD PRIMARY KEY (k, n)";
@@ -126,12 +178,7 @@ test.each([
   const config = await prepare(mariadb, other, { copied: "CREATE TABLE t (k INT PRIMARY KEY); INSERT t VALUES (1)", logged: "DO 0" });
   const running = start(config);
   try {
-    await synced(running, config);
-    const [end] = await mariadb.sql("SHOW MASTER STATUS");
-    const binlogPos = `${end?.["File"]}:${end?.["Position"]}`;
-    await running.unit.handleError({ op: "Skip", binlogPos, sqls: [] });
-    await mariadb.sql(statement);
-    await synced(running, config);
+    await skipNext(running, config, mariadb, statement);
     expect((await comparedWarnings(running)).map(({ code }) => code)).toEqual(codes);
   } finally {
     await running.kill();
@@ -207,11 +254,7 @@ test.each(["DELETE FROM d.t", "DELETE a FROM t a", "DELETE FROM v"])(
     const config = await prepare(mariadb, other, { copied, logged: "DO 0" });
     const running = start(config);
     try {
-      await synced(running, config);
-      const [end] = await mariadb.sql("SHOW MASTER STATUS");
-      await running.unit.handleError({ op: "Skip", binlogPos: `${end?.["File"]}:${end?.["Position"]}`, sqls: [] });
-      await mariadb.sql(`USE d; SET binlog_format = STATEMENT; ${sql}`);
-      await synced(running, config);
+      await skipNext(running, config, mariadb, `USE d; SET binlog_format = STATEMENT; ${sql}`);
       expect(await comparedWarnings(running)).toMatchObject([{ code: 36173, detail: expect.stringContaining(`has left out ${sql}`) }]);
     } finally {
       await running.kill();

@@ -1,4 +1,4 @@
-/** Guards the rows that filters have kept in the target against an ALTER that was meant for the source's. */
+/** Guards the rows that filters or an operator have kept in the target against an ALTER that was meant for the source's. */
 import {
   type AlterChange,
   type DdlStatement,
@@ -31,12 +31,12 @@ export async function refuseAlterOfFilteredRows(
   event: QueryEvent,
   signal: AbortSignal,
 ): Promise<void> {
-  const { mayHaveKeptRows, omitsCascades, tables, router, target, beforeExecute } = options;
-  const isKeeping = mayHaveKeptRows(schema, name);
-  if (!(isKeeping || omitsCascades) || !tables.isWanted(schema, name) || tables.isCopied(schema, name, event.end)) return;
+  const { tables, router, target, omissions, beforeExecute } = options;
+  if (!tables.isWanted(schema, name) || tables.isCopied(schema, name, event.end)) return;
+  const there = await keepingTable(options, { schema, name }, false, signal);
+  if (there === null) return;
   const route = router.route(schema, name);
-  const there = await tables.presentTargetDefinition(route.schema, route.table, signal).catch(nullWhenClosed);
-  if (there === null || !(isKeeping || isCascadedInto(there))) return;
+  const cause = omissions.causesOf({ schema, name }).includes("operator") ? "`binlog skip` or `binlog replace`" : "filters";
   const effects = passingParts(options, statements() ?? [], event).flatMap((part) => [
     ...effectsOfOtherRows(part, there),
     ...roundedDigits(options, { schema, name }, part, there),
@@ -44,7 +44,7 @@ export async function refuseAlterOfFilteredRows(
   for (const { effect, condition } of effects) {
     await beforeExecute();
     if (!(await hasRows(target, bytesOf(`${quoteTable(route.schema, route.table)} WHERE ${condition}`), signal))) continue;
-    const problem = `filters may have left the target with other rows than the source, so it would ${effect}`;
+    const problem = `${cause} may have left the target with other rows than the source, so it would ${effect}`;
     throw dmErrors.ddlJob([excerpt(event.sql)], new Error(`${problem}; make the change there by hand, and use \`binlog skip\``));
   }
 }
@@ -67,7 +67,19 @@ function makesNotNull(change: AlterChange, { columns }: TableDefinition): boolea
   return change.index.parts.some(({ column }) => findColumn(columns, column ?? "")?.nullable === true);
 }
 
-const isCascadedInto = ({ foreignKeys }: TableDefinition) => foreignKeys.some(({ onDelete }) => onDelete?.toUpperCase() === "CASCADE");
+/** The target's table, if it may have rows that the source lacks. `isShared`: other shards may have brought them. */
+async function keepingTable(
+  { isMeantToKeepRows, omitsCascades, omissions, tables, router }: DdlHandlerOptions,
+  table: PlaceName,
+  isShared: boolean,
+  signal: AbortSignal,
+): Promise<TableDefinition | null> {
+  const isKeeping = isShared || isMeantToKeepRows(table) || omissions.causesOf(table).length > 0;
+  if (!isKeeping && !omitsCascades && !omissions.hasFiltered) return null;
+  const route = router.route(table.schema, table.name);
+  const there = await tables.presentTargetDefinition(route.schema, route.table, signal).catch(nullWhenClosed);
+  return isKeeping || there?.foreignKeys.some(({ onDelete }) => onDelete?.toUpperCase() === "CASCADE") === true ? there : null;
+}
 
 /**
  * A lenient ALTER that narrows a column would cut or replace the values of rows that only the target has, so there it runs in strict mode.
@@ -80,15 +92,13 @@ export async function strictForKeptRows(
   event: QueryEvent,
   signal: AbortSignal,
 ): Promise<QueryEvent> {
-  const { mayHaveKeptRows, omitsCascades, shards, tables, router, flavor, collationNames } = options;
+  const { shards, tables, flavor, collationNames } = options;
   const sqlMode = event.sqlMode ?? 0n;
   const isStrict = sqlModeNames(sqlMode, flavor).some((mode) => mode.startsWith("STRICT_"));
   if (isStrict || !tables.isWanted(schema, name)) return event;
-  const isKeeping = mayHaveKeptRows(schema, name) || (await shards?.isMerged({ schema, table: name })) === true;
-  if (!isKeeping && !omitsCascades) return event;
-  const route = router.route(schema, name);
-  const there = await tables.presentTargetDefinition(route.schema, route.table, signal).catch(nullWhenClosed);
-  if (there === null || !(isKeeping || isCascadedInto(there))) return event;
+  const isMerged = (await shards?.isMerged({ schema, table: name })) === true;
+  const there = await keepingTable(options, { schema, name }, isMerged, signal);
+  if (there === null) return event;
   const parts = (statements() ?? []).flatMap(splitStatement).filter((part) => part.kind === "alterTable");
   const conversions = parts.filter(({ changes }) => changes.some(convertsValues));
   const replacesNulls = parts.some(({ changes }) => changes.some((change) => makesNotNull(change, there)));

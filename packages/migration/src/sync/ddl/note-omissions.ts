@@ -1,0 +1,45 @@
+/** Records the tables that may keep rows in the target after a statement has taken them from the source's. */
+import type { StatementOutline } from "@skein/mysql";
+import { nameOf } from "../../compare/core/compared-table.ts";
+import { removalOf } from "./checks/shared-tables.ts";
+import { wouldPass } from "./core/judge-statement.ts";
+import { exchangesOf, renamesOf } from "./core/rename-evidence.ts";
+import { concernedNames, type PlaceName } from "./core/written-statement.ts";
+import type { DdlHandlerOptions } from "./ddl-options.ts";
+import type { LoggedDdl } from "./logged-ddl.ts";
+
+/** Call once the statement is done with. `isInstructed`: an operator has skipped or replaced it. */
+export function noteOmissions(options: DdlHandlerOptions, outline: StatementOutline, logged: LoggedDdl, isInstructed: boolean): void {
+  const { omissions, operatorFilter, tables, online, isMeantToKeepRows } = options;
+  const { schema } = logged.event;
+  const all = [...exchangesOf(outline, schema), ...renamesOf(outline, schema)];
+  // At a tool's swap, the target's table keeps its name and its rows.
+  const moves = all.filter(({ from, to }) => online?.isToolRename(from.schema, from.name, to.name) !== true);
+  const leavesTask = moves.some(({ to }) => !tables.isWanted(to.schema, to.name));
+  // Such a statement drops tables without saying so, and their own filters decide on that.
+  const isKeptFromDrop = (table: PlaceName) =>
+    ((leavesTask || table.name === "") && !wouldPass(operatorFilter, table, ["drop table"])) ||
+    (table.name === "" && operatorFilter.dependsOnTable(table.schema, ["drop database", "drop table"]));
+  for (const table of moves.length < all.length ? [] : losingTables(options, outline, logged)) {
+    if (isInstructed) omissions.note({ table: nameOf(table), cause: "operator" });
+    else if (!logged.isLetPass() || isKeptFromDrop(table)) omissions.note({ table: nameOf(table), cause: "filter" });
+  }
+  // Filters go by a table's name, but the rows that they have kept follow the table.
+  for (const { from, to } of moves) {
+    for (const cause of omissions.causesOf(from)) omissions.note({ table: nameOf(to), cause });
+    if (isMeantToKeepRows(from) && !isMeantToKeepRows(to)) omissions.note({ table: nameOf(to), cause: "inherited" });
+  }
+}
+
+const droppingAlter = /\b(?:IGNORE\s+TABLE|(?:REORGANIZE|CONVERT)\s+PARTITION)\b/i;
+
+/** The migrated tables whose rows the statement may remove or move. An empty name stands for all of a schema. */
+function losingTables({ tables, filter }: DdlHandlerOptions, outline: StatementOutline, { event }: LoggedDdl): readonly PlaceName[] {
+  if (outline.what === "drop database" || (outline.what.endsWith("database") && outline.orReplace)) {
+    const schema = outline.names[0]?.schema ?? event.schema;
+    return filter.schemaAllowed(schema) ? [{ schema, name: "" }] : [];
+  }
+  const mayDropRows = removalOf(outline, event.sql) !== null || (outline.what === "alter table" && droppingAlter.test(event.sql));
+  const isFollowed = ({ schema, name }: PlaceName) => tables.isWanted(schema, name) && !tables.isCopied(schema, name, event.end);
+  return mayDropRows ? concernedNames(outline, event.schema).filter(isFollowed) : [];
+}
