@@ -38,7 +38,7 @@ test("a source that was started with another target keeps it", () => {
 
 describe("what a cutover has told a way back", () => {
   const facts = { filteredTables: ["`d`.`a\nb`"], formerCollations: ["utf8mb4_uca1400_ai_ci"] };
-  const [[, yaml = ""] = []] = exportedFiles([{ ...subtask("t-target", 1), name: "t-back", ...facts }], () => false, {});
+  const yaml = exportedFiles([{ ...subtask("t-target", 1), name: "t-back", ...facts }], () => false, {})[0]?.[1] ?? "";
   const sources = new Map([["t-target", parseSource("source-id: t-target\nfrom: { host: h, port: 1, user: u }")]]);
   const admit = (text: string) => admitTask(text, sources, { decrypt: (password) => password });
 
