@@ -65,6 +65,15 @@ test("a line that has no effect is reported: a value that is set again, a misspe
   ]);
 });
 
+test("numbered items of a list are reported", async () => {
+  const tool = testTool(withFile("LOG_PATH = /a\nLOG_PATH2 = /b\nlog_path_03 = /c"));
+  expect((await readIni(tool, "a.ini")).top.all("LOG_PATH")).toEqual(["/a"]);
+  expect(tool.output().trimEnd().split("\n")).toEqual([
+    "warning: a.ini:2: LOG_PATH2 is ignored; repeat LOG_PATH without a number",
+    "warning: a.ini:3: LOG_PATH_03 is ignored; repeat LOG_PATH without a number",
+  ]);
+});
+
 test("a line that was meant to override a key is reported although the key is there", async () => {
   const tool = testTool(withFile("PORT_NUM = 1\nPROT_NUM = 2\n[DSC0]\nPORT_NUM = 3"));
   expect((await readIni(tool, "a.ini")).top.optional("PORT_NUM")).toBe("1");

@@ -84,6 +84,9 @@ export class IniSection {
   }
 
   all(key: string): string[] {
+    for (const entry of this.entries)
+      if (entry.key !== key && entry.key.replace(/_?\d+$/, "") === key)
+        this.#warnOfIgnored(entry, text(`repeat ${key} without a number`, `请重复使用 ${key}，不要加编号`));
     this.#warnOfStrays(key);
     return this.entries.filter((entry) => entry.key === key).map((entry) => entry.value);
   }
