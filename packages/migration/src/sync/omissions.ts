@@ -5,11 +5,22 @@
  */
 import { Semaphore } from "@skein/base";
 import { quoteTable } from "@skein/mysql";
-import { createOmissionTable, listOmissions, type Omission, type OmissionPlace, omissionStatement } from "../target/omission-store.ts";
+import {
+  countOmissions,
+  createOmissionTable,
+  listOmissions,
+  type Omission,
+  type OmissionPlace,
+  omissionStatement,
+} from "../target/omission-store.ts";
 import type { Target } from "../target/target.ts";
 import type { PlaceName } from "./ddl/core/written-statement.ts";
 
-const causes: readonly Omission["cause"][] = ["filter", "inherited", "operator"];
+type Cause = Omission["cause"];
+
+/** Beyond it whole schemas are noted, as when an application keeps making tables with new names. */
+const tablesMax = 10_000;
+const causes: readonly Cause[] = ["filter", "inherited", "operator"];
 
 const keyOf = ({ table, cause }: Omission): string => `${cause} ${table}`;
 
@@ -28,7 +39,7 @@ export class Omissions {
     this.#place = place;
   }
 
-  causesOf({ schema, name }: PlaceName): Omission["cause"][] {
+  causesOf({ schema, name }: PlaceName): Cause[] {
     return causes.filter((cause) => [name, ""].some((each) => this.#has({ table: quoteTable(schema, each), cause })));
   }
 
@@ -37,13 +48,19 @@ export class Omissions {
     return [this.#stored, this.#unsaved].some((all) => all.values().some(({ cause }) => cause !== "operator"));
   }
 
-  note(omission: Omission): void {
-    this.#unsaved.set(keyOf(omission), omission);
+  note({ schema, name }: PlaceName, cause: Cause): void {
+    const isFull = this.#stored.size + this.#unsaved.size >= tablesMax;
+    this.#add({ table: quoteTable(schema, isFull ? "" : name), cause });
   }
 
   /** For row events, which come too often to be stored each time. No comparison clears a table while its rows are filtered. */
-  noteOnce(omission: Omission): void {
-    if (!this.#has(omission)) this.note(omission);
+  noteFilteredRows(table: PlaceName): void {
+    if (!this.causesOf(table).includes("filter")) this.note(table, "filter");
+  }
+
+  /** For the quoted names that a cutover has given a way back. In the target, they outlast a file that lacks them. */
+  inherit(tables: readonly string[]): void {
+    for (const table of tables) if (!this.#has({ table, cause: "inherited" })) this.#add({ table, cause: "inherited" });
   }
 
   async load(signal: AbortSignal): Promise<void> {
@@ -54,7 +71,7 @@ export class Omissions {
 
   /** Notices that they were cleared. Sends no query while there are none. */
   async refresh(signal: AbortSignal): Promise<void> {
-    if (this.#stored.size > 0) await this.load(signal);
+    if (this.#stored.size > 0 && (await countOmissions(this.#target, this.#place, signal)) !== this.#stored.size) await this.load(signal);
   }
 
   /** Call before each checkpoint. */
@@ -70,6 +87,10 @@ export class Omissions {
       this.#stored.set(key, omission);
       if (this.#unsaved.get(key) === omission) this.#unsaved.delete(key);
     }
+  }
+
+  #add(omission: Omission): void {
+    this.#unsaved.set(keyOf(omission), omission);
   }
 
   #has(omission: Omission): boolean {

@@ -36,13 +36,16 @@ export function omissionStatement(place: OmissionPlace, { table, cause }: Omissi
 
 /** `target` is in "bytes" mode. */
 export async function listOmissions(target: Queries, place: OmissionPlace, signal: AbortSignal) {
-  const sql = `SELECT \`number\`, source_table, cause FROM ${omissionTable(place)} WHERE id = ${textLiteral(place.sourceId)}`;
-  const rows = (await rowsIfThere(target, sql, signal)) ?? [];
+  const rows = await select(target, "`number`, source_table, cause", place, signal);
   return rows.map(([number = "0", table = "", cause]) => ({
     number: BigInt(number),
     table: textOf(table),
     cause: cause as Omission["cause"],
   }));
+}
+
+export async function countOmissions(target: Queries, place: OmissionPlace, signal: AbortSignal): Promise<number> {
+  return Number((await select(target, "COUNT(*)", place, signal))[0]?.[0] ?? 0);
 }
 
 /** Lists those of all these sources. `clear` removes them, but none that was noted since. */
@@ -55,4 +58,8 @@ export async function presentOmissions(target: Queries, places: readonly [Omissi
       if (all.length > 0) await target.query(`DELETE FROM ${omissionTable(places[0])} WHERE \`number\` IN (${numbers})`, signal);
     },
   };
+}
+
+async function select(target: Queries, what: string, place: OmissionPlace, signal: AbortSignal): Promise<string[][]> {
+  return (await rowsIfThere(target, `SELECT ${what} FROM ${omissionTable(place)} WHERE id = ${textLiteral(place.sourceId)}`, signal)) ?? [];
 }

@@ -1,6 +1,5 @@
 /** Records the tables that may keep rows in the target after a statement has taken them from the source's. */
 import type { StatementOutline } from "@skein/mysql";
-import { nameOf } from "../../compare/core/compared-table.ts";
 import { removalOf } from "./checks/shared-tables.ts";
 import { wouldPass } from "./core/judge-statement.ts";
 import { exchangesOf, renamesOf } from "./core/rename-evidence.ts";
@@ -21,13 +20,13 @@ export function noteOmissions(options: DdlHandlerOptions, outline: StatementOutl
     ((leavesTask || table.name === "") && !wouldPass(operatorFilter, table, ["drop table"])) ||
     (table.name === "" && operatorFilter.dependsOnTable(table.schema, ["drop database", "drop table"]));
   for (const table of moves.length < all.length ? [] : losingTables(options, outline, logged)) {
-    if (isInstructed) omissions.note({ table: nameOf(table), cause: "operator" });
-    else if (!logged.isLetPass() || isKeptFromDrop(table)) omissions.note({ table: nameOf(table), cause: "filter" });
+    if (isInstructed) omissions.note(table, "operator");
+    else if (!logged.isLetPass() || isKeptFromDrop(table)) omissions.note(table, "filter");
   }
   // Filters go by a table's name, but the rows that they have kept follow the table.
   for (const { from, to } of moves) {
-    for (const cause of omissions.causesOf(from)) omissions.note({ table: nameOf(to), cause });
-    if (isMeantToKeepRows(from) && !isMeantToKeepRows(to)) omissions.note({ table: nameOf(to), cause: "inherited" });
+    for (const cause of omissions.causesOf(from)) omissions.note(to, cause);
+    if (isMeantToKeepRows(from) && !isMeantToKeepRows(to)) omissions.note(to, "inherited");
   }
 }
 

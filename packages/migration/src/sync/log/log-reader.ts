@@ -57,7 +57,7 @@ export interface LogReaderOptions {
   readonly shards?: Pick<SourceShards, "skips"> | null;
   readonly definitions?: Pick<DefinitionGuard, "warn">;
   readonly doubts?: RowDoubts;
-  readonly omissions?: Pick<Omissions, "noteOnce">;
+  readonly omissions?: Pick<Omissions, "noteFilteredRows">;
   /** Absent if no rows are compared. */
   readonly written?: WrittenRows | undefined;
   readonly shadowRows?: ShadowRows;
@@ -507,7 +507,7 @@ export class LogReader {
   #noteOmission(state: TableState): void {
     if (this.#omitted.has(state)) return;
     this.#omitted.add(state);
-    this.#options.omissions?.noteOnce({ table: quoteTable(state.schema, state.table), cause: "filter" });
+    this.#options.omissions?.noteFilteredRows({ schema: state.schema, name: state.table });
   }
 
   #warnOfSavepoint({ schema, table }: TableState): void {

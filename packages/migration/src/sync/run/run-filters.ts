@@ -19,8 +19,7 @@ export async function createRunFilters({ world, config, copy, guards }: UnitPart
   const filterEffects = new FilterEffects(config, wereIdle, (areFiltersIdle) => store.keep({ areFiltersIdle }));
   const omissions = new Omissions(target, config);
   await omissions.load(signal);
-  // In the target, a way back's tables outlast a file that lacks them.
-  for (const table of config.filteredTables ?? []) omissions.noteOnce({ table, cause: "inherited" });
+  omissions.inherit(config.filteredTables ?? []);
   const eventFilter = filterEffects.watch(createEventFilter(filters, { caseSensitive }));
   const { isFiltered, isSequenceFiltered } = scopeOfTask(config);
   const filterZone = timezone !== "" || expressionFilters.length === 0 ? timezone : await defaultZone(target, signal);
