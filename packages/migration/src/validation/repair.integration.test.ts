@@ -45,6 +45,19 @@ test("a repair that exceeds the target's packet size says so, and works once tha
   expect(await repair(task, { allRows: true, apply: plan }, never)).toMatchObject({ repaired: 1, remaining: [] });
 });
 
+test("one repair writes tables with and without transactions in a MySQL with GTIDs", async () => {
+  await using source = await startMariadb(world);
+  await using target = await startMysql(world, { gtid: true });
+  const copied = "CREATE TABLE a (id INT PRIMARY KEY); INSERT a VALUES (1); CREATE TABLE m ENGINE MyISAM SELECT * FROM a";
+  const config = await prepare(source, target, { copied, logged: "DO 0" });
+  await target.sql("UPDATE d.a SET id = 2; UPDATE d.m SET id = 2");
+  await using task = runningTask(config);
+  await synced(task.running, config);
+
+  const { plan } = await repair(task, { allRows: true, apply: "" }, never);
+  expect(await repair(task, { allRows: true, apply: plan }, never)).toMatchObject({ repaired: 4, remaining: [] });
+});
+
 describe("rows that only the target has", () => {
   let source: DatabaseServer;
   let target: DatabaseServer;

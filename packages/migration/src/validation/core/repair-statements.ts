@@ -3,7 +3,7 @@ import { type ByteString, exactJsonSql, hasJsonMarks, markJson, quoteByteString 
 import { type ComparedTable, nameOf } from "../../compare/core/compared-table.ts";
 import { hasKey } from "../../compare/core/conditions.ts";
 import type { CountedRow, Difference, RowKey, TextRow } from "../../compare/core/rows.ts";
-import { tableKind } from "../../copy/core/row-rules.ts";
+import { lacksTransactions, tableKind } from "../../copy/core/row-rules.ts";
 import { takesSameValues } from "../../target/core/strictness.ts";
 
 export interface RepairStatement {
@@ -27,12 +27,18 @@ export function repairedRows({ source, target }: Difference): Readonly<Record<"d
   return { delete: count(target) - overwrite, insert: count(source) - overwrite, overwrite };
 }
 
-/** Deletes come first: they free unique values that other rows need. */
+/**
+ * Deletes come first: they free unique values that other rows need. With GTIDs, MySQL takes a table without transactions only before
+ * any other.
+ */
 export function repairStatements(repairs: readonly RowRepair[]): (RepairStatement & { readonly table: string })[] {
-  const all = repairs.flatMap(({ table, difference }) =>
-    statementsFor(table, difference).map((statement) => ({ ...statement, table: nameOf(table.target.definition) })),
-  );
-  return (["delete", "update", "insert"] as const).flatMap((wanted) => all.filter(({ kind }) => kind === wanted));
+  const byKind = Map.groupBy(repairs, ({ table }) => lacksTransactions(table.target.definition));
+  return [true, false].flatMap((lacks) => {
+    const all = (byKind.get(lacks) ?? []).flatMap(({ table, difference }) =>
+      statementsFor(table, difference).map((statement) => ({ ...statement, table: nameOf(table.target.definition) })),
+    );
+    return (["delete", "update", "insert"] as const).flatMap((wanted) => all.filter(({ kind }) => kind === wanted));
+  });
 }
 
 function statementsFor(table: ComparedTable, { key, source, target }: Difference): RepairStatement[] {
