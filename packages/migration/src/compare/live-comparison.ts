@@ -26,6 +26,8 @@ export interface LiveOptions extends CatalogOptions {
   readonly lanes: number;
   /** Other sources write to the same target tables, so unknown rows there prove nothing. */
   readonly sharesTarget: boolean;
+  /** Nor do those that a log has named, since the task may have left out their delete. */
+  readonly omitsDeletes?: boolean;
   /** After a scan, a table rests for this multiple of the time that it took. */
   readonly scanRestFactor: number;
   /** Makes each scan a sample. */
@@ -227,7 +229,9 @@ export class LiveComparison {
   }
 
   #counts(table: ComparedTable, ledger: Ledger, { key, source }: Difference): boolean {
-    return !(this.#options.sharesTarget || ledger.allowsExtraRows) || source.length > 0 || (table.isKeyExclusive && ledger.rows.has(key));
+    const { sharesTarget, omitsDeletes = false } = this.#options;
+    if (source.length > 0 || !(sharesTarget || ledger.allowsExtraRows)) return true;
+    return !omitsDeletes && table.isKeyExclusive && ledger.rows.has(key);
   }
 
   /** Rows that may stay can share their key with one that differs, and a repair would delete them with it. */

@@ -108,6 +108,23 @@ describe("the rows of a table", () => {
     ]);
   });
 
+  test("may stay after a filtered delete, also one that comes during their comparison", async () => {
+    const usual = await prepare(source, target, { copied: numbered(3), logged: "DO 0" });
+    const rule = { schemaPattern: "d", tablePattern: "t", events: ["delete"], sqlPatterns: [], action: "Ignore" as const };
+    const done = new AbortController();
+    const write = async () => {
+      for (let id = 4; !done.signal.aborted; id++) await source.sql(`INSERT d.t VALUES (${id}, 0); DELETE FROM d.t WHERE id = ${id}`);
+    };
+    const running = start(comparingRows({ ...usual, filters: [rule] }));
+    const writing = write();
+    try {
+      expect(await comparedWarnings(running)).toMatchObject([{ code: 26131 }]);
+    } finally {
+      done.abort();
+      await Promise.all([writing, running.kill()]);
+    }
+  });
+
   test("show a lost delete if the event filters are for other tables", async () => {
     const config = await prepare(source, target, { copied: numbered(3), logged: "DO 0" });
     await target.sql("INSERT d.t VALUES (9, 9)");

@@ -230,7 +230,9 @@ export class RowGuard {
     const rest = (workedMs: number, own: AbortSignal) => this.#rest(workedMs, own);
     // Each change of a parent would start the scan again. A cascade that is on its way has arrived by the second look.
     const alone = { ...pairing, ancestors: [] };
-    const live = new LiveComparison({ world, servers, scopes, starts: await ends(), sharesTarget, sample, rest, ...gently }, [alone]);
+    const omitsDeletes = pairing.sources.some(({ schema, name }) => scopes[0]?.omits(schema, name, "delete"));
+    const options = { world, servers, scopes, starts: await ends(), sharesTarget, omitsDeletes, sample, rest, ...gently };
+    const live = new LiveComparison(options, [alone]);
     live.tables.get(pairing.id)?.ledger.changeAll();
     await settle(live, ends, signal);
     const confirmed = await lasting(live, ends, signal);
