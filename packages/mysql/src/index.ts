@@ -67,7 +67,7 @@ export { charsetOfCollation, decodeText, utf8ByteString } from "./core/charset.t
 export { exactJsonSql, hasJsonMarks, jsonTypesSql, markJson, withoutJsonMarks } from "./core/exact-json.ts";
 export { framePacket, PacketFramer, partBytesMax } from "./core/packet-framer.ts";
 export { parametersMax, type RowSpan } from "./core/prepared-rows.ts";
-export { quoteByteString, quoteIdentifier, quoteTable, quoteText } from "./core/quote.ts";
+export { quoteByteString, quoteIdentifier, quoteTable, quoteText, unquoteTable } from "./core/quote.ts";
 export { parseTextRow, type ResultColumn } from "./core/result-packets.ts";
 export { sqlModeNames } from "./core/sql-mode.ts";
 export type {

@@ -449,6 +449,13 @@ export const unitErrors = {
     "Please remove the cause, such as the account's limit of connections. Until then, a difference that the binlog does not show goes unnoticed.",
     { level: "medium" },
   ),
+  replacedColumns: syncUnit(
+    36210,
+    (table: string, other: string, columns: string) =>
+      `${table} was replaced by ${other}, which lacks the values of the target's own ${columns}`,
+    "Please fill the columns again. The former table has their values until the source drops it; a filter for `drop table` keeps it.",
+    { level: "medium" },
+  ),
   valueChanged: syncUnit(
     36104,
     (column: string, value: string, table: string) => `column ${column} of the target would change the value ${value} of ${table}`,

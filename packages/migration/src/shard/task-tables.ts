@@ -36,8 +36,16 @@ export async function readTaskTables(
 
 /** Of the tables that were taken out of the task, those that a route has merged into another. Their rows are still there. */
 export function formerShards(config: SubtaskConfig, removed: readonly TableRef[]): TaskTable[] {
+  return ownTables(config, removed).filter(({ schema, table, route }) => route.schema !== schema || route.table !== table);
+}
+
+export function ownTables(config: SubtaskConfig, tables: readonly TableRef[]): TaskTable[] {
   const { router } = selectionOf(config);
-  return removed
-    .map(({ schema, table }) => ({ schema, table, route: router.route(schema, table), source: config.sourceId, isOwnSource: true }))
-    .filter(({ schema, table, route }) => route.schema !== schema || route.table !== table);
+  return tables.map(({ schema, table }) => ({
+    schema,
+    table,
+    route: router.route(schema, table),
+    source: config.sourceId,
+    isOwnSource: true,
+  }));
 }

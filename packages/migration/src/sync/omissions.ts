@@ -4,15 +4,9 @@
  * clears them there.
  */
 import { Semaphore } from "@skein/base";
-import { quoteTable } from "@skein/mysql";
-import {
-  countOmissions,
-  createOmissionTable,
-  listOmissions,
-  type Omission,
-  type OmissionPlace,
-  omissionStatement,
-} from "../target/omission-store.ts";
+import { quoteTable, unquoteTable } from "@skein/mysql";
+import { isByFilter, type Omission } from "../target/core/omission.ts";
+import { countOmissions, createOmissionTable, listOmissions, type OmissionPlace, omissionStatement } from "../target/omission-store.ts";
 import type { Target } from "../target/target.ts";
 import type { PlaceName } from "./ddl/core/written-statement.ts";
 
@@ -20,7 +14,7 @@ type Cause = Omission["cause"];
 
 /** Beyond it whole schemas are noted, as when an application keeps making tables with new names. */
 const tablesMax = 10_000;
-const causes: readonly Cause[] = ["filter", "inherited", "operator"];
+const causes: readonly Cause[] = ["filter", "inherited", "operator", "dropped"];
 
 const keyOf = ({ table, cause }: Omission): string => `${cause} ${table}`;
 
@@ -45,7 +39,14 @@ export class Omissions {
 
   /** Rows that a filter keeps also keep their children from a cascade. */
   get hasFiltered(): boolean {
-    return [this.#stored, this.#unsaved].some((all) => all.values().some(({ cause }) => cause !== "operator"));
+    return [this.#stored, this.#unsaved].some((all) => all.values().some(isByFilter));
+  }
+
+  /** The tables that the source has dropped one by one, and the target has kept. */
+  get dropped(): PlaceName[] {
+    return [...this.#stored.values(), ...this.#unsaved.values()]
+      .flatMap(({ table, cause }) => (cause === "dropped" ? unquoteTable(table) : []))
+      .filter(({ name }) => name !== "");
   }
 
   note({ schema, name }: PlaceName, cause: Cause): void {

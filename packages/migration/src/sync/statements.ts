@@ -43,7 +43,7 @@ export class Statements {
   }
 
   async handle(event: QueryEvent, place: EventPlace, signal: AbortSignal): Promise<void> {
-    const { applier, store, guard, order, progress, ddl } = this.#options;
+    const { applier, store, guard, order, progress, structures, ddl } = this.#options;
     const { start } = place;
     guard.observe(place, event.timestamp);
     ddl.operators.adopt(this.#options.transactionStart(), start);
@@ -52,11 +52,13 @@ export class Statements {
     const outcome = await this.#ddl.handle({ ...event, end: ownEnd(place, order) }, place, signal);
     progress.executingDdl = null;
     const temporaryTables = ddl.temporary.takeUnsaved();
-    const outdated = this.#options.structures.outdateStatements(outcome.outdated ?? [], event.end);
+    const outdated = structures.outdateStatements(outcome.outdated ?? [], event.end);
     if (temporaryTables !== null || outdated.length + outcome.changes.length + outcome.executed + outcome.statements.length > 0) {
-      const changes = outcome.changes.flatMap((change) => this.#checkpointStatements(change, event.end));
-      const statements = [...changes, ...outdated, ...outcome.statements];
       await this.#applyEarlierRows();
+      // Structures from before the statement go first, or a table that it has dropped would count as saved.
+      const earlier = ddl.tables.takeUnsaved().map((table) => structures.keepStatement(table, applier.applied));
+      const changes = outcome.changes.flatMap((change) => this.#checkpointStatements(change, event.end));
+      const statements = [...earlier, ...changes, ...outdated, ...outcome.statements];
       // Only now, since the checkpoints of earlier rows must have the earlier list.
       if (temporaryTables !== null) store.keep({ temporaryTables });
       if (event.endsTransaction) applier.advance({ end: event.end, gtid: null, rowsEvent: 0, changes: new Map() }, true);

@@ -3,13 +3,7 @@ import type { Pool } from "@skein/mysql";
 import type { SubtaskConfig } from "../config/subtask-config.ts";
 import { rowsIfThere } from "../live/servers.ts";
 import { metaTable, metaTableOptions, textLiteral, textOf } from "./core/meta-tables.ts";
-
-export interface Omission {
-  /** Its quoted name in the source. An empty name stands for all tables of the schema. */
-  readonly table: string;
-  /** `inherited`: a filter that does not name the table is still meant for its rows, as after a rename or on a way back. */
-  readonly cause: "filter" | "inherited" | "operator";
-}
+import type { Omission } from "./core/omission.ts";
 
 export type OmissionPlace = Pick<SubtaskConfig, "metaSchema" | "name" | "sourceId">;
 

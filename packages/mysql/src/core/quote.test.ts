@@ -1,11 +1,19 @@
 import { expect, test } from "vitest";
-import { quoteByteString, quoteIdentifier, quoteTable, quoteText } from "./quote.ts";
+import { quoteByteString, quoteIdentifier, quoteTable, quoteText, unquoteTable } from "./quote.ts";
 
 test("names cannot get out of their quotes", () => {
   expect(quoteIdentifier("plain")).toBe("`plain`");
   expect(quoteIdentifier("a`; DROP TABLE `b")).toBe("`a``; DROP TABLE ``b`");
   expect(quoteTable("s", "t`")).toBe("`s`.`t```");
   expect(() => quoteIdentifier("a\0b")).toThrow(RangeError);
+});
+
+test.each([
+  ["s", "t"],
+  ["`.`", "``\n"],
+  ["s", ""],
+])("the names %j and %j come back from their quotes", (schema, name) => {
+  expect(unquoteTable(quoteTable(schema, name))).toEqual({ schema, name });
 });
 
 test("values cannot get out of their quotes", () => {

@@ -15,6 +15,12 @@ export function quoteTable(schema: string, table: string): string {
   return `${quoteIdentifier(schema)}.${quoteIdentifier(table)}`;
 }
 
+/** The names that `quoteTable` was given. */
+export function unquoteTable(quoted: string): { readonly schema: string; readonly name: string } {
+  const [schema = "", name = ""] = quoted.matchAll(/`((?:[^`]|``)*)`/g).map(([, text = ""]) => text.replaceAll("``", "`"));
+  return { schema, name };
+}
+
 /** A string literal for connections in "text" mode. */
 export function quoteText(text: string): string {
   return quoteCharacters(text);

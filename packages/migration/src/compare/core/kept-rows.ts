@@ -2,7 +2,7 @@
 import { anyCase, quoteTable } from "@skein/mysql";
 import type { SubtaskConfig } from "../../config/subtask-config.ts";
 import { isPlainName } from "../../filter/core/name-pattern.ts";
-import type { Omission } from "../../target/omission-store.ts";
+import { isByFilter, type Omission } from "../../target/core/omission.ts";
 import type { Pairing, TablePlace } from "../catalog.ts";
 
 /** Null if such rows are plain differences. */
@@ -14,7 +14,7 @@ export function keptRowsOf(subtasks: readonly SubtaskConfig[], departed: readonl
   const hasFilters = subtasks.some(
     ({ filters, expressionFilters, filteredTables = [] }) => filters.length + expressionFilters.length + filteredTables.length > 0,
   );
-  const hadFilters = omissions.some(({ cause }) => cause !== "operator");
+  const hadFilters = omissions.some(isByFilter);
   const omitted = new Set(omissions.map(({ table }) => anyCase(table)));
   const isOmitted = ({ schema, name }: TablePlace) => [name, ""].some((each) => omitted.has(anyCase(quoteTable(schema, each))));
   const routes = subtasks.flatMap((config) => (onlyRenamesSchemas(config) ? [] : config.routes));

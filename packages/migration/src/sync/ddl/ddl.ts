@@ -23,8 +23,9 @@ import { refuseRowStatement, refuseWritingQuery, warnOfSkippedRows } from "../ro
 import { warnOfFilteredRows } from "./checks/filtered-rows.ts";
 import { refuseAlterOfFilteredRows, strictForKeptRows } from "./checks/kept-rows.ts";
 import { warnOfOvertakenFilters } from "./checks/overtaken-filters.ts";
+import { meetsOwnColumn, ReplacedColumns } from "./checks/own-values.ts";
 import { refuseOwnValues, refuseRewrite } from "./checks/refused-alters.ts";
-import { isConditional, refuseConditionalChange, refuseDropOfTwin } from "./checks/refused-drops.ts";
+import { isConditional, refuseChangeOfDropped, refuseConditionalChange, refuseDropOfTwin } from "./checks/refused-drops.ts";
 import { refuseRemoteEngine } from "./checks/remote-engine.ts";
 import {
   refuseOtherExtracts,
@@ -77,6 +78,7 @@ export class DdlHandler {
   readonly #forOperator: RebuiltDdl;
   readonly #readBack: ReadBack;
   readonly #spellings: OtherSpellings;
+  readonly #replaced: ReplacedColumns;
   readonly #written: WrittenDdlOptions;
   #isReady = false;
   #sessionDefaults: SessionDefaults | null = null;
@@ -94,6 +96,7 @@ export class DdlHandler {
     this.#charsets = new SchemaCharsets(options);
     this.#readBack = new ReadBack(options);
     this.#spellings = new OtherSpellings(options);
+    this.#replaced = new ReplacedColumns(options);
     const shared = {
       ...options,
       steps: this.#steps,
@@ -334,8 +337,11 @@ export class DdlHandler {
     if (await isDroppedForSwap(this.#options, outline, event, signal)) return nothingDone;
     const removal = removalOf(outline, event.sql);
     if (removal !== null) await refuseSharedRemoval(this.#options, removal, logged.unfiltered(names), event, signal);
-    if (isConditional(outline) && !this.#steps.isRepeat)
-      await refuseConditionalChange(this.#options, logged.unfiltered(existing(outline, event.schema)).filter(isDue), event, signal);
+    if (isConditional(outline) && !this.#steps.isRepeat) {
+      const met = logged.unfiltered(existing(outline, event.schema)).filter(isDue);
+      await refuseConditionalChange(this.#options, met, event, signal);
+      if (!outline.orReplace) await refuseChangeOfDropped(this.#options, met, event, signal);
+    }
     if (isFailedReplacement(event, outline)) {
       log.info("the source dropped a table and failed to recreate it", { sql, errorCode: event.errorCode });
       return await this.#rebuilt.run(logged.statements(), event, signal);
@@ -347,6 +353,8 @@ export class DdlHandler {
       way = { kind: "rebuilt", why: "a table that was copied later may have the name of its constraint" };
     if (way.kind === "asWritten" && (await this.#mayLoseChildren(logged, signal)))
       way = { kind: "rebuilt", why: "MySQL must rename a parent in a statement of its own" };
+    if (way.kind === "asWritten" && (await this.#meetsOwnColumn(outline, logged, signal)))
+      way = { kind: "rebuilt", why: "a clause that the source has skipped names a column of the target" };
     if (way.kind !== "nothing" && (await this.#createsNothing(outline, names, signal))) {
       await startCounterIfNew(this.#options, logged, signal);
       return nothingDone;
@@ -359,6 +367,7 @@ export class DdlHandler {
     const [table] = names;
     const runs = way.kind === "rebuilt" || way.kind === "asWritten";
     if (runs && logged.isLetPass()) await refuseOtherExtracts(this.#options, renamesOf(outline, event.schema), event);
+    if (runs && logged.isLetPass() && !this.#steps.isRepeat) await this.#replaced.watch(outline, event.schema, signal);
     if (runs && table !== undefined) await refuseViewInTheWay(this.#options, logged, table, signal);
     if (runs && table !== undefined) await refuseRemoteEngine(this.#options, logged, table, signal);
     if (runs && table !== undefined && !this.#steps.isRepeat) await warnOfLeftovers(this.#options, logged, table, signal);
@@ -429,6 +438,13 @@ export class DdlHandler {
   #mayWantTakenName({ what }: StatementOutline, [table]: readonly PlaceName[], { sql, end }: QueryEvent): boolean {
     if (what !== "alter table" || table === undefined || !/\b(?:CONSTRAINT|FOREIGN)\b/i.test(sql)) return false;
     return this.#options.tables.constraintsCopiedAfter(table.schema, end).some((name) => sql.toLowerCase().includes(name));
+  }
+
+  async #meetsOwnColumn(outline: StatementOutline, logged: LoggedDdl, signal: AbortSignal): Promise<boolean> {
+    const { event } = logged;
+    const [table] = existing(outline, event.schema);
+    const [alter] = outline.what === "alter table" && /\bEXISTS\b/i.test(event.sql) ? (logged.tryStatements() ?? []) : [];
+    return table !== undefined && alter?.kind === "alterTable" && (await meetsOwnColumn(this.#options, table, alter, signal));
   }
 
   async #mayLoseChildren(logged: LoggedDdl, signal: AbortSignal): Promise<boolean> {

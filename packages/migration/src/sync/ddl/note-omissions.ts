@@ -14,18 +14,22 @@ export function noteOmissions(options: DdlHandlerOptions, outline: StatementOutl
   const all = [...exchangesOf(outline, schema), ...renamesOf(outline, schema)];
   // At a tool's swap, the target's table keeps its name and its rows.
   const moves = all.filter(({ from, to }) => online?.isToolRename(from.schema, from.name, to.name) !== true);
+  const isDrop = outline.what === "drop table";
   const leavesTask = moves.some(({ to }) => !tables.isWanted(to.schema, to.name));
   // Such a statement drops tables without saying so, and their own filters decide on that.
   const isKeptFromDrop = (table: PlaceName) =>
     ((leavesTask || table.name === "") && !wouldPass(operatorFilter, table, ["drop table"])) ||
     (table.name === "" && operatorFilter.dependsOnTable(table.schema, ["drop database", "drop table"]));
   for (const table of moves.length < all.length ? [] : losingTables(options, outline, logged)) {
-    if (isInstructed) omissions.note(table, "operator");
-    else if (!logged.isLetPass() || isKeptFromDrop(table)) omissions.note(table, "filter");
+    // A statement may name several tables, each with filters of its own.
+    const isFiltered = () => (isDrop ? logged.unfiltered([table]).length === 0 : !logged.isLetPass()) || isKeptFromDrop(table);
+    if (!isInstructed && !isFiltered()) continue;
+    omissions.note(table, isInstructed ? "operator" : "filter");
+    if (isDrop || table.name === "") omissions.note(table, "dropped");
   }
   // Filters go by a table's name, but the rows that they have kept follow the table.
   for (const { from, to } of moves) {
-    for (const cause of omissions.causesOf(from)) omissions.note(to, cause);
+    for (const cause of omissions.causesOf(from)) if (cause !== "dropped") omissions.note(to, cause);
     if (isMeantToKeepRows(from) && !isMeantToKeepRows(to)) omissions.note(to, "inherited");
   }
 }

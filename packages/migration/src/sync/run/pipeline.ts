@@ -7,7 +7,7 @@ import { dmErrors } from "../../errors.ts";
 import { leftOutAsSystemTable } from "../../filter/core/table-filter.ts";
 import { selectionOf } from "../../filter/core/table-selection.ts";
 import { openSourceShards } from "../../shard/source-shards.ts";
-import { formerShards, readTaskTables } from "../../shard/task-tables.ts";
+import { formerShards, ownTables, readTaskTables } from "../../shard/task-tables.ts";
 import { refuseReplayedAlters } from "../ddl/checks/replayed-alters.ts";
 import { TemporaryTables } from "../ddl/core/temporary-tables.ts";
 import { differInDefaults } from "../ddl/server-defaults.ts";
@@ -25,6 +25,7 @@ import { PendingAlters } from "../tables/pending-alters.ts";
 import { readPattern } from "../tables/read-pattern.ts";
 import { Tables } from "../tables/tables.ts";
 import { TargetDefinitions } from "../tables/target-definitions.ts";
+import { vanishedTables } from "../tables/vanished-tables.ts";
 import type { Run } from "./open-run.ts";
 import { createRunFilters, type RunFilters } from "./run-filters.ts";
 import { applierSettings } from "./run-settings.ts";
@@ -147,6 +148,22 @@ function createStatements(
   const shadowRows = new ShadowRows();
   const ofTask = selectionOf(config).filter;
   const removed = [...run.stored.tables, ...(copy?.tables ?? [])].filter(({ schema, table }) => !ofTask.tableAllowed(schema, table));
+  const taskTables = async (asking: AbortSignal) => {
+    const all = await readTaskTables(world, config, subtasks, asking);
+    // Without routes, no two tables of one source meet.
+    if (config.routes.length === 0) return all;
+    const present = all.flatMap(({ isOwnSource, schema, table }) => (isOwnSource ? { schema, name: table } : []));
+    const seen = tables.recorded.filter(({ schema, name }) => tables.isWanted(schema, name));
+    const vanished = await vanishedTables({ seen, present, kept: omissions.dropped, pending: () => pending.list(asking) });
+    return [
+      ...all,
+      ...formerShards(config, removed),
+      ...ownTables(
+        config,
+        vanished.map(({ schema, name }) => ({ schema, table: name })),
+      ),
+    ];
+  };
   const statements = new Statements({
     ddl: {
       pending,
@@ -173,7 +190,7 @@ function createStatements(
       shadowRows,
       operators,
       shards,
-      taskTables: async (asking) => [...(await readTaskTables(world, config, subtasks, asking)), ...formerShards(config, removed)],
+      taskTables,
       spellOut: config.collationCompatible === "strict" || differInDefaults(defaults, run.targetDefaults),
       sourceVersion: defaults.version,
       lowerCaseTableNames: defaults.lowerCaseTableNames,

@@ -203,12 +203,21 @@ export class Tables {
 
   /** The tables of this schema that the copy or replication has met. After a copy these are all, unless the copy was told to omit some. */
   seenIn(schema: string): { readonly names: readonly string[]; readonly isComplete: boolean } {
-    const { copy, saved, tracker } = this.#options;
-    const copied = (copy?.tables ?? []).map(({ schema: of, table }) => ({ schema: of, name: table }));
-    const names = [...copied, ...saved.values().filter((each) => each !== null), ...tracker.tables(schema)]
-      .filter((each) => each.schema === schema)
-      .map(({ name }) => name);
+    const { copy, tracker } = this.#options;
+    const names = [...this.recorded, ...tracker.tables(schema)].filter((each) => each.schema === schema).map(({ name }) => name);
     return { names, isComplete: copy?.tables !== undefined };
+  }
+
+  /** The tables of the copy, also those that were dropped since, and those whose structure goes with the checkpoint. */
+  get recorded(): PlaceName[] {
+    const { copy, saved } = this.#options;
+    const copied = (copy?.tables ?? []).map(({ schema, table }) => ({ schema, name: table }));
+    return [...copied, ...saved.values().filter((each) => each !== null), ...this.#unsaved.values()];
+  }
+
+  /** Whether replication has met the table, and no statement has dropped it since. */
+  isTracked(schema: string, table: string): boolean {
+    return (this.#options.tracker.table(schema, table) ?? this.#options.saved.get(keyOf(schema, table))) != null;
   }
 
   /** Whether the change ending there came before the copy's end. */

@@ -3,13 +3,13 @@ import { type QueryEvent, quoteTable, type StatementOutline } from "@skein/mysql
 import { dmErrors } from "../../../errors.ts";
 import { rowEvents } from "../../../filter/core/event-filter.ts";
 import { pastFiltersKey } from "../../../target/row-warning-store.ts";
-import { exchangesOf, renamesOf } from "../core/rename-evidence.ts";
+import { exchangesOf, keepsTarget, renamesOf } from "../core/rename-evidence.ts";
 import type { PlaceName } from "../core/written-statement.ts";
 import type { DdlHandlerOptions } from "../ddl-options.ts";
 
 /** Warns if the statement renames or exchanges a table into one with other filters, or replaces a table that has some. */
 export function warnOfFilteredRows(
-  { eventFilter, expressionFilter, tables, definitions, online }: DdlHandlerOptions,
+  { eventFilter, expressionFilter, tables, definitions, online, omissions, router }: DdlHandlerOptions,
   outline: StatementOutline,
   event: QueryEvent,
 ): void {
@@ -38,5 +38,7 @@ export function warnOfFilteredRows(
     else if (eventFilter.ignoresAllRows(to.schema, to.name)) continue;
     else if (losesFilter(to, from) || (wasInUse(to) && rowEvents.some((type) => ignores(to, type))))
       definitions.warn(names.join(), () => dmErrors.rowsInDoubt([names[0], reason]));
+    else if (omissions.causesOf(to).length > 0 && omissions.causesOf(from).length === 0 && !keepsTarget(router, { from, to }))
+      definitions.warn(names.join(), () => dmErrors.rowsInDoubt([names[0], `it was replaced by ${names[1]}, which lacks its kept rows`]));
   }
 }

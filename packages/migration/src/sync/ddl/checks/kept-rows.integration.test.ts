@@ -1,6 +1,6 @@
 /** Rows that a filter, a skip or a change of the task has left in the target and not in the source. */
 import { expect, test } from "vitest";
-import { catchUp, prepare, skipNext } from "../../testing/history.ts";
+import { catchUp, doubtsOf, prepare, skipNext } from "../../testing/history.ts";
 import { mariadb, mysql, other, useLeanServers } from "../../testing/lean-servers.ts";
 import { comparedWarnings, start } from "../../testing/running-unit.ts";
 
@@ -129,6 +129,37 @@ test.each([
   }
   await mariadb.sql(alter);
   await (problem === null ? catchUp(config) : expect(catchUp(config)).rejects.toThrow(problem));
+});
+
+test.each(["MODIFY at TIMESTAMP NOT NULL", "CHANGE at done TIMESTAMP NOT NULL", "DROP PRIMARY KEY, ADD PRIMARY KEY (k, at)"])(
+  "a kept row's NULL does not become the current time by %s",
+  async (change) => {
+    const copied = "CREATE TABLE t (k INT PRIMARY KEY, at TIMESTAMP NULL); INSERT t VALUES (1, NULL)";
+    const config = await prepare(mariadb, other, { copied, logged: `DELETE FROM t; ALTER TABLE t ${change}` });
+    await expect(catchUp({ ...config, ...anyTable("delete") })).rejects.toThrow(/36061.*current time/);
+    expect(await other.sql("SELECT at FROM d.t")).toEqual([{ at: null }]);
+  },
+);
+
+test.each([
+  ["RENAME TABLE IF EXISTS t TO old; DROP TABLE IF EXISTS old", true],
+  ["ALTER TABLE IF EXISTS t DROP s; RENAME TABLE IF EXISTS t TO old", true],
+  ["CREATE TABLE t (k INT PRIMARY KEY, s VARCHAR(9)); RENAME TABLE IF EXISTS t TO u; RENAME TABLE u TO t", false],
+])("a table that a filter has kept from DROP is not taken by %s", async (later, stops) => {
+  const copied = "CREATE TABLE t (k INT PRIMARY KEY, s VARCHAR(9))";
+  const usual = await prepare(mariadb, other, { copied, logged: `INSERT t VALUES (1, 'a'); DROP TABLE t; ${later}` });
+  const config = { ...usual, filters: [ruleFor(["drop table"], "Ignore")] };
+  for (const run of ["the first run", "the next"])
+    await (stops ? expect(catchUp(config), run).rejects.toThrow(/36061.*kept when the source dropped/) : catchUp(config));
+  expect(await other.sql("SELECT * FROM d.t")).toEqual([{ k: "1", s: "a" }]);
+});
+
+test("rows that an ignored statement has kept are not lost without a warning when their table is rebuilt", async () => {
+  const logged = `ALTER TABLE p DROP PARTITION one; CREATE TABLE n LIKE p; INSERT n SELECT * FROM p;
+    RENAME TABLE p TO old; RENAME TABLE n TO p; DROP TABLE old`;
+  const config = await prepare(mariadb, other, { copied: family, logged });
+  const details = (await doubtsOf({ ...config, ...anyTable("drop table partition") })).map(({ detail }) => detail);
+  expect(details).toContain("rows of `d`.`p` may differ in the target: it was replaced by `d`.`n`, which lacks its kept rows");
 });
 
 test("nor is its NULL replaced for a primary key", async () => {

@@ -22,6 +22,7 @@ import { convertsValues, effectsOfOtherRows, type RowEffect } from "../core/row-
 import type { PlaceName } from "../core/written-statement.ts";
 import type { DdlHandlerOptions } from "../ddl-options.ts";
 import { passingParts } from "../logged-ddl.ts";
+import { ownColumns } from "./own-values.ts";
 
 /** Throws 36061 if the ALTER would destroy what a filter has kept, or if its outcome for one row depends on which others the table has. */
 export async function refuseAlterOfFilteredRows(
@@ -67,14 +68,14 @@ function makesNotNull(change: AlterChange, { columns }: TableDefinition): boolea
   return change.index.parts.some(({ column }) => findColumn(columns, column ?? "")?.nullable === true);
 }
 
-/** The target's table, if it may have rows that the source lacks. `isShared`: other shards may have brought them. */
+/** The target's table, if it may have values that the source lacks. `hasOthersValues`: of other shards, or in columns of its own. */
 async function keepingTable(
   { isMeantToKeepRows, omitsCascades, omissions, tables, router }: DdlHandlerOptions,
   table: PlaceName,
-  isShared: boolean,
+  hasOthersValues: boolean,
   signal: AbortSignal,
 ): Promise<TableDefinition | null> {
-  const isKeeping = isShared || isMeantToKeepRows(table) || omissions.causesOf(table).length > 0;
+  const isKeeping = hasOthersValues || isMeantToKeepRows(table) || omissions.causesOf(table).length > 0;
   if (!isKeeping && !omitsCascades && !omissions.hasFiltered) return null;
   const route = router.route(table.schema, table.name);
   const there = await tables.presentTargetDefinition(route.schema, route.table, signal).catch(nullWhenClosed);
@@ -97,7 +98,9 @@ export async function strictForKeptRows(
   const isStrict = sqlModeNames(sqlMode, flavor).some((mode) => mode.startsWith("STRICT_"));
   if (isStrict || !tables.isWanted(schema, name)) return event;
   const isMerged = (await shards?.isMerged({ schema, table: name })) === true;
-  const there = await keepingTable(options, { schema, name }, isMerged, signal);
+  // No other clause converts a column that it does not name.
+  const hasOwnText = /\bCONVERT\s+TO\b/i.test(event.sql) && (await ownColumns(options, { schema, name }, signal)).length > 0;
+  const there = await keepingTable(options, { schema, name }, isMerged || hasOwnText, signal);
   if (there === null) return event;
   const parts = (statements() ?? []).flatMap(splitStatement).filter((part) => part.kind === "alterTable");
   const conversions = parts.filter(({ changes }) => changes.some(convertsValues));

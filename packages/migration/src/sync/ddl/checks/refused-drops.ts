@@ -51,22 +51,45 @@ export async function refuseLossByRename(
  * knows only the tables that have changed, so it trusts a schema that keeps its name.
  */
 export async function refuseDropOfStrangers(
-  { tables, router, foldName, target, beforeExecute }: DdlHandlerOptions,
+  options: DdlHandlerOptions,
   schema: string,
   dropped: readonly { readonly schema: string; readonly table: string }[],
   event: QueryEvent,
   signal: AbortSignal,
 ): Promise<void> {
+  const { tables, router, foldName } = options;
   const { names, isComplete } = tables.seenIn(schema);
   if (!isComplete && router.routeSchema(schema) === schema) return;
   const own = new Set(names.map((name) => foldName(tableName(router.route(schema, name)))));
-  for (const there of dropped) {
-    if (own.has(foldName(tableName(there))) || !(await hasRows(target, sourceTable(there.schema, there.table), signal))) continue;
-    await beforeExecute();
-    const problem = `it would drop or change ${tableName(there)}, which has rows that the task did not write there`;
-    const advice = "rename that table there and use `resume-task`, or do by hand what you need of the statement and use `binlog skip`";
-    throw dmErrors.ddlJob([excerpt(event.sql)], new Error(`in the target, ${problem}; ${advice}`));
-  }
+  for (const there of dropped)
+    if (!own.has(foldName(tableName(there)))) await refuseIfFilled(options, there, "the task did not write there", event, signal);
+}
+
+async function refuseIfFilled(
+  { target, beforeExecute }: DdlHandlerOptions,
+  there: { readonly schema: string; readonly table: string },
+  whose: string,
+  event: QueryEvent,
+  signal: AbortSignal,
+): Promise<void> {
+  if (!(await hasRows(target, sourceTable(there.schema, there.table), signal))) return;
+  await beforeExecute();
+  const problem = `it would drop or change ${tableName(there)}, which has rows that ${whose}`;
+  const advice = "rename that table there and use `resume-task`, or do by hand what you need of the statement and use `binlog skip`";
+  throw dmErrors.ddlJob([excerpt(event.sql)], new Error(`in the target, ${problem}; ${advice}`));
+}
+
+/** Throws 36061 if a statement with IF EXISTS, which found nothing in the source, would meet a dropped table that the target has kept. */
+export async function refuseChangeOfDropped(
+  options: DdlHandlerOptions,
+  names: readonly PlaceName[],
+  event: QueryEvent,
+  signal: AbortSignal,
+): Promise<void> {
+  const { tables, omissions, router, shards } = options;
+  for (const { schema, name } of shards === null ? names : [])
+    if (!tables.isTracked(schema, name) && omissions.causesOf({ schema, name }).includes("dropped"))
+      await refuseIfFilled(options, router.route(schema, name), "were kept when the source dropped the table", event, signal);
 }
 
 /** A source logs such a statement even if it has nothing of that name. */

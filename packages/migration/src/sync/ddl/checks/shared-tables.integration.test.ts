@@ -44,6 +44,17 @@ test.each(["TRUNCATE e.u", "DROP TABLE e.u", "RENAME TABLE e.u TO e.old", "RENAM
   },
 );
 
+test.each([
+  "DROP TABLE IF EXISTS e.t; RENAME TABLE e.u TO e.t",
+  "CREATE TABLE e.t LIKE e.u; TRUNCATE e.t; DROP TABLE e.u",
+  "CREATE TABLE e.t LIKE e.u; TRUNCATE e.t; DROP DATABASE e",
+  "CREATE TABLE e.t LIKE e.u; DROP TABLE e.u; TRUNCATE e.t",
+])("a table that the source no longer has still counts as a shard for %s", async (sql) => {
+  const change = { routes: [{ ...merged, targetSchema: "e" }], ...ignoring("u", "drop table") };
+  await expect(replicate(sql, change)).rejects.toMatchObject({ code: 36140 });
+  expect(await target.sql("SELECT id FROM e.t")).toEqual([{ id: "2" }]);
+});
+
 test.each(["pessimistic", "optimistic"] as const)(
   "a table that is renamed to a shard can be merged by hand, shard-mode '%s'",
   async (shardMode) => {

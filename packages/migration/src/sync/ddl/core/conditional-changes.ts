@@ -59,7 +59,7 @@ function isAddedBy(earlier: readonly Change[], change: Change): boolean {
   return name !== undefined && earlier.some((one) => kindOf(one) === kindOf(change) && addedName(one)?.toLowerCase() === name);
 }
 
-function existingName(change: Change): string | undefined {
+export function existingName(change: Change): string | undefined {
   if ("from" in change) return change.from;
   if ("column" in change) return change.column.name;
   return "name" in change ? change.name : undefined;

@@ -3,6 +3,7 @@
  * new name, whereas renaming a temporary one leaves the real table in place.
  */
 import { type QueryEvent, type StatementOutline, schemaOfName } from "@skein/mysql";
+import type { Router } from "../../../filter/core/router.ts";
 import { keyOf } from "../../rows/core/table-key.ts";
 import type { PlaceName } from "./written-statement.ts";
 
@@ -23,6 +24,12 @@ export function renamesOf(outline: StatementOutline, defaultSchema: string): rea
     else if (each.role === "newName" && from !== null) renames.push({ from, to: place });
   }
   return renames;
+}
+
+/** Whether a route leads both names to one table, which the target then does not rename. */
+export function keepsTarget(router: Pick<Router, "route">, { from, to }: Rename): boolean {
+  const [was, is] = [router.route(from.schema, from.name), router.route(to.schema, to.name)];
+  return was.schema === is.schema && was.table === is.table;
 }
 
 /** Both directions of a statement that moves rows between a partition and a table. */

@@ -16,6 +16,9 @@ export function effectsOfOtherRows(statement: DdlStatement, before: TableDefinit
   return [
     ...(dropsUnlisted(changes, before) ? [{ effect: "delete those whose values are no longer listed", condition: "TRUE" }] : []),
     ...numbered.map((condition) => ({ effect: "give them other numbers, and later changes would hit the wrong ones", condition })),
+    ...changes
+      .flatMap((change) => requiredTimestamps(change, before))
+      .map((name) => ({ effect: "give their NULLs the current time", condition: `${quoteIdentifier(name)} IS NULL` })),
     ...(ignore === true && changes.some((change) => addsRule(change) || convertsValues(change))
       ? [{ effect: "drop other duplicates, or other rows that break the new rule", condition: "TRUE" }]
       : []),
@@ -32,6 +35,20 @@ function numberedRows(change: AlterChange, before: TableDefinition): string | nu
   const old = findColumn(before.columns, change.kind === "changeColumn" ? change.from : change.column.name);
   if (old === undefined || change.kind === "addColumn") return "TRUE";
   return old.autoIncrement ? null : `COALESCE(${quoteIdentifier(old.name)}, 0) = 0`;
+}
+
+/** The nullable columns that the clause turns into a TIMESTAMP NOT NULL. Even a strict ALTER may then replace their NULLs. */
+function requiredTimestamps(change: AlterChange, { columns }: TableDefinition): string[] {
+  const nullable = (name: string) => columns.filter((column) => column.nullable && column === findColumn(columns, name));
+  if (change.kind === "addIndex" && change.index.kind === "primary")
+    return change.index.parts
+      .flatMap(({ column }) => nullable(column ?? ""))
+      .flatMap(({ name, type }) => (type.name === "timestamp" ? name : []));
+  if (change.kind !== "modifyColumn" && change.kind !== "changeColumn") return [];
+  const { column } = change;
+  const isRequired = column.nullable === false || column.keys?.includes("primary") === true;
+  if (column.type.name !== "timestamp" || !isRequired) return [];
+  return nullable(change.kind === "changeColumn" ? change.from : column.name).map(({ name }) => name);
 }
 
 export const convertsValues = ({ kind }: AlterChange): boolean =>

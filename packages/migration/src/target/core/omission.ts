@@ -1,0 +1,12 @@
+/** A table for which the task has left out a change. */
+export interface Omission {
+  /** Its quoted name in the source. An empty name stands for all tables of the schema. */
+  readonly table: string;
+  /**
+   * `inherited`: a filter that does not name the table is still meant for its rows, as after a rename or on a way back.
+   * `dropped`, beside another cause: the source has lost the whole table.
+   */
+  readonly cause: "filter" | "inherited" | "operator" | "dropped";
+}
+
+export const isByFilter = ({ cause }: Omission): boolean => cause === "filter" || cause === "inherited";
