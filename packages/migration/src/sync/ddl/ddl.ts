@@ -23,7 +23,7 @@ import { refuseRowStatement, refuseWritingQuery, warnOfSkippedRows } from "../ro
 import { warnOfFilteredRows } from "./checks/filtered-rows.ts";
 import { refuseAlterOfFilteredRows, strictForKeptRows } from "./checks/kept-rows.ts";
 import { warnOfOvertakenFilters } from "./checks/overtaken-filters.ts";
-import { meetsOwnColumn, ReplacedColumns } from "./checks/own-values.ts";
+import { meetsOwnValues, ReplacedColumns } from "./checks/own-values.ts";
 import { refuseOwnValues, refuseRewrite } from "./checks/refused-alters.ts";
 import { isConditional, refuseChangeOfDropped, refuseConditionalChange, refuseDropOfTwin } from "./checks/refused-drops.ts";
 import { refuseRemoteEngine } from "./checks/remote-engine.ts";
@@ -353,8 +353,8 @@ export class DdlHandler {
       way = { kind: "rebuilt", why: "a table that was copied later may have the name of its constraint" };
     if (way.kind === "asWritten" && (await this.#mayLoseChildren(logged, signal)))
       way = { kind: "rebuilt", why: "MySQL must rename a parent in a statement of its own" };
-    if (way.kind === "asWritten" && (await this.#meetsOwnColumn(outline, logged, signal)))
-      way = { kind: "rebuilt", why: "a clause that the source has skipped names a column of the target" };
+    if (way.kind === "asWritten" && (await this.#meetsOwnValues(outline, logged, signal)))
+      way = { kind: "rebuilt", why: "a clause that the source has skipped names a column or partition of the target" };
     if (way.kind !== "nothing" && (await this.#createsNothing(outline, names, signal))) {
       await startCounterIfNew(this.#options, logged, signal);
       return nothingDone;
@@ -440,11 +440,11 @@ export class DdlHandler {
     return this.#options.tables.constraintsCopiedAfter(table.schema, end).some((name) => sql.toLowerCase().includes(name));
   }
 
-  async #meetsOwnColumn(outline: StatementOutline, logged: LoggedDdl, signal: AbortSignal): Promise<boolean> {
+  async #meetsOwnValues(outline: StatementOutline, logged: LoggedDdl, signal: AbortSignal): Promise<boolean> {
     const { event } = logged;
     const [table] = existing(outline, event.schema);
     const [alter] = outline.what === "alter table" && /\bEXISTS\b/i.test(event.sql) ? (logged.tryStatements() ?? []) : [];
-    return table !== undefined && alter?.kind === "alterTable" && (await meetsOwnColumn(this.#options, table, alter, signal));
+    return table !== undefined && alter?.kind === "alterTable" && (await meetsOwnValues(this.#options, table, alter, signal));
   }
 
   async #mayLoseChildren(logged: LoggedDdl, signal: AbortSignal): Promise<boolean> {

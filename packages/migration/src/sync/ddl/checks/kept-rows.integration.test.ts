@@ -154,6 +154,20 @@ test.each([
   expect(await other.sql("SELECT * FROM d.t")).toEqual([{ k: "1", s: "a" }]);
 });
 
+test("a partition that `binlog skip` has kept is not dropped by a repeat with IF EXISTS, unlike one that the source still has", async () => {
+  const copied = `${family}; ALTER TABLE p ADD PARTITION (PARTITION three VALUES IN (3)); INSERT p VALUES (2, ''), (3, '')`;
+  const config = await prepare(mariadb, other, { copied, logged: "DO 0" });
+  const running = start(config);
+  try {
+    await skipNext(running, config, mariadb, "ALTER TABLE d.p DROP PARTITION one");
+  } finally {
+    await running.kill();
+  }
+  await mariadb.sql("ALTER TABLE d.p DROP PARTITION IF EXISTS one; ALTER TABLE d.p DROP PARTITION IF EXISTS one, two");
+  await catchUp(config);
+  expect(await other.sql("SELECT k FROM d.p ORDER BY k")).toEqual([{ k: "1" }, { k: "3" }]);
+});
+
 test("rows that an ignored statement has kept are not lost without a warning when their table is rebuilt", async () => {
   const logged = `ALTER TABLE p DROP PARTITION one; CREATE TABLE n LIKE p; INSERT n SELECT * FROM p;
     RENAME TABLE p TO old; RENAME TABLE n TO p; DROP TABLE old`;

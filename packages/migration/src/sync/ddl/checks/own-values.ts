@@ -1,5 +1,5 @@
 /** A column that only the target has holds the only copy of its values, and the source's statements know nothing of it. */
-import { type AlterTable, findColumn, quoteIdentifier, type StatementOutline } from "@skein/mysql";
+import { type AlterTable, findColumn, partitionNames, quoteIdentifier, type StatementOutline } from "@skein/mysql";
 import { nameOf } from "../../../compare/core/compared-table.ts";
 import { dmErrors } from "../../../errors.ts";
 import { hasRows } from "../../../live/servers.ts";
@@ -28,22 +28,22 @@ export async function ownColumns(
     .filter((column) => !extracted.has(column));
 }
 
-/** The columns that MariaDB's IF EXISTS makes a condition, in lower case. */
-function conditionalColumns({ changes }: AlterTable): string[] {
-  return changes.flatMap((change) =>
-    "ifExists" in change && change.kind.includes("Column") ? (existingName(change)?.toLowerCase() ?? []) : [],
-  );
-}
-
-/** Whether a clause that did nothing in the source would drop or change such a column. */
-export async function meetsOwnColumn(
+/** Whether a clause with MariaDB's IF EXISTS, which did nothing in the source, would drop or change such a column or a kept partition. */
+export async function meetsOwnValues(
   options: DdlHandlerOptions,
   table: PlaceName,
   alter: AlterTable,
   signal: AbortSignal,
 ): Promise<boolean> {
-  const named = conditionalColumns(alter);
-  return named.length > 0 && (await ownColumns(options, table, signal)).some((column) => named.includes(column));
+  const conditional = alter.changes.filter((change) => "ifExists" in change);
+  const columns = conditional.flatMap((change) => (change.kind.includes("Column") ? (existingName(change)?.toLowerCase() ?? []) : []));
+  if (columns.length > 0 && (await ownColumns(options, table, signal)).some((column) => columns.includes(column))) return true;
+  const dropped = conditional.flatMap((change) => (change.kind === "dropPartition" ? change.names : []));
+  const source = options.tables.current(table.schema, table.name);
+  // Without kept rows, a partition that the source seems to lack is one that it has added by itself.
+  if (source === null || options.omissions.causesOf(table).length === 0) return false;
+  const known = new Set(partitionNames(source.partitioning ?? "").map((name) => name.toLowerCase()));
+  return dropped.some((name) => !known.has(name.toLowerCase()));
 }
 
 /** A swap gives a name away and takes it again within a few statements. */

@@ -37,7 +37,7 @@ import { onlineStatement } from "../../online/online-store.ts";
 import { checkSwap, checkTool, dropCopiedToolTable, onSwappedTable, toolAction, withToolSession } from "../../online/tool-statements.ts";
 import { warnOfKeptPartitions, warnOfKeptRows, warnOfReusedNames } from "../checks/ignored-statements.ts";
 import { warnOfOvertakenFilters } from "../checks/overtaken-filters.ts";
-import { meetsOwnColumn } from "../checks/own-values.ts";
+import { meetsOwnValues } from "../checks/own-values.ts";
 import { refuseDifferentValues, refuseKeyPartitions, refuseShiftedTimes } from "../checks/refused-alters.ts";
 import { refuseLossByRename } from "../checks/refused-drops.ts";
 import { refuseRemotePattern } from "../checks/remote-engine.ts";
@@ -286,7 +286,7 @@ export class RebuiltDdl {
       const effective = (this.#dialect === "mariadb" ? withOptionalIndexes : effectiveAlter)(statement, before);
       if (effective !== statement) return await this.#real(effective, event, signal, whole);
     }
-    if (statement.kind === "alterTable" && before !== undefined && (await meetsOwnColumn(this.#options, before, statement, signal)))
+    if (statement.kind === "alterTable" && before !== undefined && (await meetsOwnValues(this.#options, before, statement, signal)))
       return await this.#real(withoutSkippedChanges(statement, before), event, signal, whole);
     const [first] = names;
     const place = first ?? { schema: database ?? event.schema, name: "" };
