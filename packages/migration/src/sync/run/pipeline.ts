@@ -152,17 +152,10 @@ function createStatements(
     const all = await readTaskTables(world, config, subtasks, asking);
     // Without routes, no two tables of one source meet.
     if (config.routes.length === 0) return all;
-    const present = all.flatMap(({ isOwnSource, schema, table }) => (isOwnSource ? { schema, name: table } : []));
+    const present = all.filter(({ isOwnSource }) => isOwnSource);
     const seen = tables.recorded.filter(({ schema, name }) => tables.isWanted(schema, name));
     const vanished = await vanishedTables({ seen, present, kept: omissions.dropped, pending: () => pending.list(asking) });
-    return [
-      ...all,
-      ...formerShards(config, removed),
-      ...ownTables(
-        config,
-        vanished.map(({ schema, name }) => ({ schema, table: name })),
-      ),
-    ];
+    return [...all, ...formerShards(config, removed), ...ownTables(config, vanished)];
   };
   const statements = new Statements({
     ddl: {
