@@ -26,6 +26,7 @@ import {
 import { dmErrors } from "../errors.ts";
 import { excerpt } from "../sync/core/excerpt.ts";
 import { refuseAlterOfFilteredRows } from "../sync/ddl/checks/kept-rows.ts";
+import type { ReplacedColumns } from "../sync/ddl/checks/own-values.ts";
 import { refuseOwnValues } from "../sync/ddl/checks/refused-alters.ts";
 import { withoutCounter } from "../sync/ddl/core/counter-option.ts";
 import { sessionFacts } from "../sync/ddl/core/ddl-session.ts";
@@ -63,6 +64,7 @@ export interface ShardDdlOptions extends DdlHandlerOptions {
   readonly rebuilt: RebuiltDdl;
   readonly zones: TimeZones;
   readonly charsets: SchemaCharsets;
+  readonly replaced: ReplacedColumns;
 }
 
 /** A logged statement, with the ways of a task without shards to read and replicate it. */
@@ -516,7 +518,13 @@ export class ShardDdl {
   /** As a task without shards would. */
   async #plainly({ statements }: Part, { isWhole }: Turn): Promise<DdlOutcome> {
     const { event, replicate, signal } = this.#logged;
-    return isWhole ? await replicate() : await this.#options.rebuilt.run(statements, event, signal);
+    const { rebuilt, replaced, steps, flavor } = this.#options;
+    if (isWhole) return await replicate();
+    for (const statement of steps.isRepeat ? [] : statements) {
+      const outline = orElse(null, () => outlineStatement(printStatement(statement, { dialect: flavor }), { flavor }));
+      if (outline !== null) await replaced.watch(outline, event.schema, signal);
+    }
+    return await rebuilt.run(statements, event, signal);
   }
 
   #keep(change: TrackedChange): DdlOutcome {

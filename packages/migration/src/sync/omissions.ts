@@ -42,7 +42,7 @@ export class Omissions {
     return [this.#stored, this.#unsaved].some((all) => all.values().some(isByFilter));
   }
 
-  /** The tables that the source has dropped one by one, and the target has kept. */
+  /** The tables that the source has dropped or renamed, and the target has kept. */
   get dropped(): PlaceName[] {
     return [...this.#stored.values(), ...this.#unsaved.values()]
       .flatMap(({ table, cause }) => (cause === "dropped" ? unquoteTable(table) : []))

@@ -210,7 +210,7 @@ export class DdlHandler {
     const isReplaced = operators.at(place.start).some(({ kind }) => kind === "replace");
     const judged = isReplaced ? { rebuilt: this.#forOperator, eventFilter: operatorFilter } : { rebuilt: this.#rebuilt };
     const sharded: ShardDdl = new ShardDdl(
-      { ...this.#options, ...judged, shards, steps: this.#steps, zones: this.#zones, charsets: this.#charsets },
+      { ...this.#options, ...judged, shards, steps: this.#steps, zones: this.#zones, charsets: this.#charsets, replaced: this.#replaced },
       {
         event,
         place,

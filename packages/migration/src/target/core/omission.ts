@@ -4,7 +4,7 @@ export interface Omission {
   readonly table: string;
   /**
    * `inherited`: a filter that does not name the table is still meant for its rows, as after a rename or on a way back.
-   * `dropped`, beside another cause: the source has lost the whole table.
+   * `dropped`, beside another cause: the source no longer has a table of that name.
    */
   readonly cause: "filter" | "inherited" | "operator" | "dropped";
 }

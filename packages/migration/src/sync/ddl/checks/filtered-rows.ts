@@ -3,7 +3,7 @@ import { type QueryEvent, quoteTable, type StatementOutline } from "@skein/mysql
 import { dmErrors } from "../../../errors.ts";
 import { rowEvents } from "../../../filter/core/event-filter.ts";
 import { pastFiltersKey } from "../../../target/row-warning-store.ts";
-import { exchangesOf, keepsTarget, renamesOf } from "../core/rename-evidence.ts";
+import { exchangesOf, keepsTarget, type Rename, renamesOf } from "../core/rename-evidence.ts";
 import type { PlaceName } from "../core/written-statement.ts";
 import type { DdlHandlerOptions } from "../ddl-options.ts";
 
@@ -20,6 +20,11 @@ export function warnOfFilteredRows(
   const hasRules = ({ schema, name }: PlaceName) => expressionFilter.hasRulesFor(schema, name);
   const losesFilter = (one: PlaceName, other: PlaceName) =>
     hasRules(one) || rowEvents.some((type) => ignores(one, type) && !ignores(other, type));
+  // A table that was kept from a DROP stops the rename instead, until the operator has moved it.
+  const losesKeptRows = (move: Rename) => {
+    const causes = omissions.causesOf(move.to);
+    return causes.length > 0 && !causes.includes("dropped") && omissions.causesOf(move.from).length === 0 && !keepsTarget(router, move);
+  };
   const givenUp = new Set(moves.map(({ from }) => quoteTable(from.schema, from.name)));
   // A table that is rebuilt by hand may have left its name in an earlier statement.
   const wasInUse = ({ schema, name }: PlaceName) =>
@@ -38,7 +43,7 @@ export function warnOfFilteredRows(
     else if (eventFilter.ignoresAllRows(to.schema, to.name)) continue;
     else if (losesFilter(to, from) || (wasInUse(to) && rowEvents.some((type) => ignores(to, type))))
       definitions.warn(names.join(), () => dmErrors.rowsInDoubt([names[0], reason]));
-    else if (omissions.causesOf(to).length > 0 && omissions.causesOf(from).length === 0 && !keepsTarget(router, { from, to }))
+    else if (losesKeptRows({ from, to }))
       definitions.warn(names.join(), () => dmErrors.rowsInDoubt([names[0], `it was replaced by ${names[1]}, which lacks its kept rows`]));
   }
 }

@@ -1,16 +1,18 @@
 /** Statements of the source that would take the values of a column that only the target has. */
 import { expect, test } from "vitest";
+import type { SubtaskConfig } from "../../../config/subtask-config.ts";
 import { catchUp, doubtsOf, prepare } from "../../testing/history.ts";
 import { mariadb, other, useLeanServers } from "../../testing/lean-servers.ts";
 
 const servers = useLeanServers("mariadb", "other", "mysql");
 
 /** The task knows the source's table, and the user has added a column in the target. */
-async function withNote(logged: string, target = other) {
-  const config = await prepare(mariadb, target, {
+async function withNote(logged: string, target = other, shardMode: SubtaskConfig["shardMode"] = "") {
+  const usual = await prepare(mariadb, target, {
     copied: "",
     logged: "CREATE TABLE t (id INT PRIMARY KEY, v VARCHAR(9)) CHARSET utf8mb4 COLLATE utf8mb4_bin; INSERT t VALUES (1, 'a')",
   });
+  const config = { ...usual, shardMode };
   await catchUp(config);
   await target.sql("ALTER TABLE d.t ADD note VARCHAR(9); UPDATE d.t SET note = '中'");
   await mariadb.sql(`USE d; ${logged}`);
@@ -32,6 +34,19 @@ test.each([
 ])("%s is reported as a loss of the column: %s", async (logged, isLost) => {
   const warnings = (await doubtsOf(await withNote(logged))).filter(({ code }) => code === 36210).map(({ detail }) => detail);
   expect(warnings).toEqual(isLost ? ["`d`.`t` was replaced by `d`.`n`, which lacks the values of the target's own `note`"] : []);
+});
+
+const remade = "RENAME TABLE t TO o; CREATE TABLE t LIKE o";
+
+test.each([
+  ["", `${remade}; INSERT t SELECT * FROM o; DROP TABLE o`, ["a new table"]],
+  ["", `${remade}; DROP TABLE o`, []],
+  ["pessimistic", `${remade}; INSERT t SELECT * FROM o; DROP TABLE o`, ["a new table"]],
+  ["pessimistic", `${rebuilt}; RENAME TABLE t TO o, n TO t; DROP TABLE o`, ["`d`.`n`"]],
+  ["optimistic", `${rebuilt}; RENAME TABLE t TO o, n TO t; DROP TABLE o`, ["`d`.`n`"]],
+] as const)("with shard-mode '%s', %s is reported as a replacement by %j", async (shardMode, logged, others) => {
+  const warnings = (await doubtsOf(await withNote(logged, other, shardMode))).filter(({ code }) => code === 36210);
+  expect(warnings.map(({ detail }) => /replaced by (.*), which/.exec(detail)?.[1])).toEqual(others);
 });
 
 test("a lenient conversion that would garble it stops the task", async () => {

@@ -53,6 +53,8 @@ interface FormerTable {
   readonly columns: readonly string[];
   /** What it is called now; null if it was dropped. */
   name: string | null;
+  /** The table that was created under its former name. */
+  successor?: PlaceName;
 }
 
 /** Notices that a table with such columns is replaced by another, as when the source rebuilds it under a new name. */
@@ -69,8 +71,8 @@ export class ReplacedColumns {
   async watch(outline: StatementOutline, defaultSchema: string, signal: AbortSignal): Promise<void> {
     const { online, router } = this.#options;
     const named = concernedNames(outline, defaultSchema);
-    if (outline.what.startsWith("create table")) for (const table of named) this.#former.delete(nameOf(table));
-    if (outline.what === "drop table") for (const table of named) this.#move(table, null, await ownColumns(this.#options, table, signal));
+    if (outline.what.startsWith("create table")) for (const table of named) this.#create(table);
+    if (outline.what === "drop table") for (const table of named) await this.#drop(table, signal);
     const renames = renamesOf(outline, defaultSchema);
     // The target runs the tool's ALTER instead.
     if (renames.some(({ from, to }) => online?.isToolRename(from.schema, from.name, to.name) === true)) return;
@@ -87,6 +89,22 @@ export class ReplacedColumns {
     }
   }
 
+  #create(table: PlaceName): void {
+    const former = this.#former.get(nameOf(table));
+    if (former?.name != null) former.successor = table;
+    else this.#former.delete(nameOf(table));
+  }
+
+  /** Only now is it known whether a successor was filled before the former table is gone. */
+  async #drop(table: PlaceName, signal: AbortSignal): Promise<void> {
+    for (const { name, successor, columns } of this.#former.values().toArray()) {
+      if (name !== nameOf(table) || successor === undefined) continue;
+      await this.#warn({ from: successor, to: successor }, columns, columns, signal);
+      this.#former.delete(nameOf(successor));
+    }
+    this.#move(table, null, await ownColumns(this.#options, table, signal));
+  }
+
   /** A table that was made LIKE the former one has its columns, but not their values. An empty one, as in a rotation, needs none. */
   async #warn({ from, to }: Rename, had: readonly string[], has: readonly string[], signal: AbortSignal): Promise<void> {
     const { router, target, definitions, beforeExecute } = this.#options;
@@ -94,7 +112,8 @@ export class ReplacedColumns {
     const isFilled = await hasRows(target, bytesOf(tableName(router.route(from.schema, from.name))), signal).catch(nullWhenClosed);
     const lost = had.filter((column) => isFilled === true || !has.includes(column)).map((column) => quoteIdentifier(column));
     if (lost.length === 0) return;
-    definitions.warn(`${nameOf(to)} lost ${lost.join()}`, () => dmErrors.replacedColumns([nameOf(to), nameOf(from), lost.join(", ")]));
+    const other = nameOf(from) === nameOf(to) ? "a new table" : nameOf(from);
+    definitions.warn(`${nameOf(to)} lost ${lost.join()}`, () => dmErrors.replacedColumns([nameOf(to), other, lost.join(", ")]));
   }
 
   #move(table: PlaceName, to: string | null, columns: readonly string[]): void {

@@ -55,6 +55,15 @@ test.each([
   expect(await target.sql("SELECT id FROM e.t")).toEqual([{ id: "2" }]);
 });
 
+test.each([
+  ["RENAME TABLE e.u TO e.old", ["rename table"]],
+  ["DROP DATABASE e", ["drop database"]],
+])("the rows that a filter has kept from a shard's %s are not truncated with the last shard", async (sql, events) => {
+  const change = { routes: [merged], ...ignoring("", ...events) };
+  await expect(replicate(`${sql}; TRUNCATE d.t`, change)).rejects.toThrow(/36140.*empty shard `d`.`t`/);
+  expect(await target.sql("SELECT id FROM d.t")).toEqual([{ id: "1" }, { id: "2" }]);
+});
+
 test.each(["pessimistic", "optimistic"] as const)(
   "a table that is renamed to a shard can be merged by hand, shard-mode '%s'",
   async (shardMode) => {
