@@ -26,8 +26,8 @@ import {
 import { dmErrors } from "../errors.ts";
 import { excerpt } from "../sync/core/excerpt.ts";
 import { refuseAlterOfFilteredRows } from "../sync/ddl/checks/kept-rows.ts";
-import type { ReplacedColumns } from "../sync/ddl/checks/own-values.ts";
 import { refuseOwnValues } from "../sync/ddl/checks/refused-alters.ts";
+import type { ReplacedTables } from "../sync/ddl/checks/replaced-tables.ts";
 import { withoutCounter } from "../sync/ddl/core/counter-option.ts";
 import { sessionFacts } from "../sync/ddl/core/ddl-session.ts";
 import { filterClauses, isIgnored, judgeStatement } from "../sync/ddl/core/judge-statement.ts";
@@ -64,7 +64,7 @@ export interface ShardDdlOptions extends DdlHandlerOptions {
   readonly rebuilt: RebuiltDdl;
   readonly zones: TimeZones;
   readonly charsets: SchemaCharsets;
-  readonly replaced: ReplacedColumns;
+  readonly replaced: ReplacedTables;
 }
 
 /** A logged statement, with the ways of a task without shards to read and replicate it. */

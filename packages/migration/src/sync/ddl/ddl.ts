@@ -23,10 +23,11 @@ import { refuseRowStatement, refuseWritingQuery, warnOfSkippedRows } from "../ro
 import { warnOfFilteredRows } from "./checks/filtered-rows.ts";
 import { refuseAlterOfFilteredRows, strictForKeptRows } from "./checks/kept-rows.ts";
 import { warnOfOvertakenFilters } from "./checks/overtaken-filters.ts";
-import { meetsOwnValues, ReplacedColumns } from "./checks/own-values.ts";
+import { meetsOwnValues } from "./checks/own-values.ts";
 import { refuseOwnValues, refuseRewrite } from "./checks/refused-alters.ts";
 import { isConditional, refuseChangeOfDropped, refuseConditionalChange, refuseDropOfTwin } from "./checks/refused-drops.ts";
 import { refuseRemoteEngine } from "./checks/remote-engine.ts";
+import { ReplacedTables } from "./checks/replaced-tables.ts";
 import {
   refuseOtherExtracts,
   refuseSharedAlter,
@@ -78,7 +79,7 @@ export class DdlHandler {
   readonly #forOperator: RebuiltDdl;
   readonly #readBack: ReadBack;
   readonly #spellings: OtherSpellings;
-  readonly #replaced: ReplacedColumns;
+  readonly #replaced: ReplacedTables;
   readonly #written: WrittenDdlOptions;
   #isReady = false;
   #sessionDefaults: SessionDefaults | null = null;
@@ -96,7 +97,7 @@ export class DdlHandler {
     this.#charsets = new SchemaCharsets(options);
     this.#readBack = new ReadBack(options);
     this.#spellings = new OtherSpellings(options);
-    this.#replaced = new ReplacedColumns(options);
+    this.#replaced = new ReplacedTables(options);
     const shared = {
       ...options,
       steps: this.#steps,
@@ -314,7 +315,7 @@ export class DdlHandler {
   }
 
   async #follow(outline: StatementOutline, logged: LoggedDdl, signal: AbortSignal): Promise<DdlOutcome> {
-    const { tables, filter, log } = this.#options;
+    const { tables, filter, omissions, log } = this.#options;
     const { event, sqlMode } = logged;
     const sql = excerpt(event.sql);
     refuseUnreadableName(outline, event, sql);
@@ -337,10 +338,12 @@ export class DdlHandler {
     if (await isDroppedForSwap(this.#options, outline, event, signal)) return nothingDone;
     const removal = removalOf(outline, event.sql);
     if (removal !== null) await refuseSharedRemoval(this.#options, removal, logged.unfiltered(names), event, signal);
-    if (isConditional(outline) && !this.#steps.isRepeat) {
+    // A rename may be that of a view or a temporary table.
+    if ((isConditional(outline) || outline.what === "rename table") && !this.#steps.isRepeat) {
       const met = logged.unfiltered(existing(outline, event.schema)).filter(isDue);
-      await refuseConditionalChange(this.#options, met, event, signal);
-      if (!outline.orReplace) await refuseChangeOfDropped(this.#options, met, event, signal);
+      if (isConditional(outline)) await refuseConditionalChange(this.#options, met, event, signal);
+      const inSchema = database !== null && logged.isLetPass() ? omissions.dropped.filter(({ schema }) => schema === database) : [];
+      if (!outline.orReplace) await refuseChangeOfDropped(this.#options, [...met, ...inSchema], event, signal);
     }
     if (isFailedReplacement(event, outline)) {
       log.info("the source dropped a table and failed to recreate it", { sql, errorCode: event.errorCode });

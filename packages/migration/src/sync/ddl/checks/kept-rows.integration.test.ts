@@ -144,6 +144,7 @@ test.each(["MODIFY at TIMESTAMP NOT NULL", "CHANGE at done TIMESTAMP NOT NULL", 
 test.each([
   ["RENAME TABLE IF EXISTS t TO old; DROP TABLE IF EXISTS old", true],
   ["ALTER TABLE IF EXISTS t DROP s; RENAME TABLE IF EXISTS t TO old", true],
+  ["CREATE VIEW t AS SELECT 1; RENAME TABLE t TO v; DROP VIEW v; DROP TABLE IF EXISTS v", true],
   ["CREATE TABLE t (k INT PRIMARY KEY, s VARCHAR(9)); RENAME TABLE IF EXISTS t TO u; RENAME TABLE u TO t", false],
 ])("a table that a filter has kept from DROP is not taken by %s", async (later, stops) => {
   const copied = "CREATE TABLE t (k INT PRIMARY KEY, s VARCHAR(9))";
@@ -152,6 +153,29 @@ test.each([
   for (const run of ["the first run", "the next"])
     await (stops ? expect(catchUp(config), run).rejects.toThrow(/36061.*kept when the source dropped/) : catchUp(config));
   expect(await other.sql("SELECT * FROM d.t")).toEqual([{ k: "1", s: "a" }]);
+});
+
+test.each([
+  ["DROP TABLE d.t", "DROP TABLE IF EXISTS d.t"],
+  ["DROP TABLE d.t", "DROP DATABASE IF EXISTS d"],
+])("a table that `binlog skip` has kept from %s is not taken by %s", async (skipped, later) => {
+  const config = await prepare(mariadb, other, { copied: "CREATE TABLE t (k INT PRIMARY KEY)", logged: "INSERT t VALUES (1)" });
+  const running = start(config);
+  try {
+    await skipNext(running, config, mariadb, skipped);
+    await mariadb.sql(later);
+    expect((await running.ended).error).toMatchObject({ message: expect.stringMatching(/36061.*kept when the source dropped/) });
+  } finally {
+    await running.kill();
+  }
+  expect(await other.sql("SELECT k FROM d.t")).toEqual([{ k: "1" }]);
+});
+
+test("kept rows are not lost without a warning in a rebuild that renames their table first", async () => {
+  const logged = "DELETE FROM p; RENAME TABLE p TO old; CREATE TABLE p LIKE old; INSERT p SELECT * FROM old; DROP TABLE old";
+  const config = await prepare(mariadb, other, { copied: family, logged });
+  const details = (await doubtsOf({ ...config, ...anyTable("delete") })).map(({ detail }) => detail);
+  expect(details).toContainEqual(expect.stringMatching(/`d`.`p` may differ.*kept rows were dropped with `d`.`old`/));
 });
 
 test("a partition that `binlog skip` has kept is not dropped by a repeat with IF EXISTS, unlike one that the source still has", async () => {

@@ -49,6 +49,14 @@ test.each([
   expect(warnings.map(({ detail }) => /replaced by (.*), which/.exec(detail)?.[1])).toEqual(others);
 });
 
+test.each(["t", ""])("a rebuild without a column that a filter for table '%s' is to keep is reported", async (tablePattern) => {
+  const logged = `CREATE TABLE t (id INT PRIMARY KEY, v INT); INSERT t VALUES (1, 7);
+    CREATE TABLE n LIKE t; ALTER TABLE n DROP v; INSERT n SELECT id FROM t; RENAME TABLE t TO o, n TO t; DROP TABLE o`;
+  const filters = [{ schemaPattern: "d", tablePattern, events: ["drop column"], sqlPatterns: [], action: "Ignore" as const }];
+  const warnings = await doubtsOf({ ...(await prepare(mariadb, other, { copied: "", logged })), filters });
+  expect(warnings).toContainEqual(expect.objectContaining({ code: 36210, detail: expect.stringMatching(/^`d`.`t` .* `v`$/) }));
+});
+
 test("a lenient conversion that would garble it stops the task", async () => {
   const config = await withNote("SET sql_mode = ''; ALTER TABLE t CONVERT TO CHARSET latin1");
   await expect(catchUp(config)).rejects.toThrow(/10006.*note/);

@@ -79,7 +79,7 @@ async function refuseIfFilled(
   throw dmErrors.ddlJob([excerpt(event.sql)], new Error(`in the target, ${problem}; ${advice}`));
 }
 
-/** Throws 36061 if a statement with IF EXISTS, which found nothing in the source, would meet a dropped table that the target has kept. */
+/** Throws 36061 if a statement that found no such table in the source would meet a dropped table that the target has kept. */
 export async function refuseChangeOfDropped(
   options: DdlHandlerOptions,
   names: readonly PlaceName[],

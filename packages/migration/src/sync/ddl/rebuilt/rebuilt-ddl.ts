@@ -95,11 +95,18 @@ export class RebuiltDdl {
     return merge(outcomes);
   }
 
-  /** An ALTER that an operator skips still decides how later rows are logged. One that renames leaves them their names in the target. */
+  /**
+   * An ALTER that an operator skips still decides how later rows are logged, and a DROP that the source no longer has the table. A rename
+   * leaves them their names in the target.
+   */
   async skip(statements: readonly DdlStatement[], event: QueryEvent, signal: AbortSignal): Promise<DdlOutcome> {
     const { tables, online } = this.#options;
     const [alter] = statements.map((statement) => withDefaultSchema(statement, event.schema));
     if (alter !== undefined && statementRenames(alter).length > 0) return this.#outdateRenamed(alter, event);
+    if (alter?.kind === "dropTables") {
+      const gone = alter.tables.filter(({ schema = event.schema, name }) => !tables.isCopied(schema, name, event.end));
+      return this.trackOnly({ ...alter, tables: gone, ifExists: true }, event);
+    }
     if (alter?.kind !== "alterTable") return nothingDone;
     if (alter.changes.some((clause) => clause.kind !== "dropColumn" && retiredBy(clause).length > 0)) return nothingDone;
     const { schema = event.schema, name } = alter.table;
