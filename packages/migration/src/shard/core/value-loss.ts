@@ -32,16 +32,22 @@ export function valueLoss(
     const loss = statedLoss(part, target);
     if (loss !== null) return loss;
   }
-  const conversions = alters.flatMap((part) => part.changes).flatMap((clause) => conversionOf(clause, target) ?? []);
+  const clauses = alters.flatMap((part) => part.changes);
+  const conversions = clauses.flatMap((clause) => conversionOf(clause, target) ?? []);
+  // A column that is redefined without a charset gets the statement's new default.
+  const defaults = clauses.filter(setsDefaultCharset);
   // CONVERT TO would hide the charsets that the other clauses give.
-  for (const changes of Map.groupBy(conversions, ({ kind }) => kind).values()) {
-    const after = altered(target, changes, flavor, session);
+  for (const [kind, changes] of Map.groupBy(conversions, (clause) => clause.kind)) {
+    const after = altered(target, kind === "convertCharset" ? changes : [...defaults, ...changes], flavor, session);
     if (after === null) return "may convert values";
     const converted = target.columns.find((column, at) => !keepsValues(column, after.columns[at]));
     if (converted !== undefined) return `may convert the values of column ${quoteIdentifier(converted.name)}`;
   }
   return null;
 }
+
+export const setsDefaultCharset = (clause: AlterChange): boolean =>
+  clause.kind === "options" && clause.options.some(({ name }) => name === "CHARACTER SET" || name === "COLLATE");
 
 /** The columns that the ALTER adds and that other shards would fill differently when they add them, each with the reason. */
 export function unevenColumns(

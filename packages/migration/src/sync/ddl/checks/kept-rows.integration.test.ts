@@ -21,6 +21,7 @@ test.each([
   ["SET sql_mode = ''; ALTER TABLE t MODIFY s VARCHAR(3)", /10006.*column 's'/],
   ["SET STATEMENT sql_mode = '', lock_wait_timeout = 9 FOR ALTER TABLE t MODIFY s VARCHAR(3)", /10006.*column 's'/],
   ["SET sql_mode = TRADITIONAL; SET STATEMENT sql_mode = '' FOR ALTER TABLE t MODIFY s VARCHAR(3)", /10006.*column 's'/],
+  ["ALTER TABLE t MODIFY n INT AS (v * 2) STORED", /36061.*computed ones/],
   ["SET sql_mode = ''; ALTER TABLE t MODIFY s VARCHAR(20)", null],
   ["SET sql_mode = ''; ALTER TABLE t MODIFY s VARCHAR(70000)", null],
   ["ALTER IGNORE TABLE t ADD CHECK (k > 1)", /36061.*break the new rule/],
@@ -176,6 +177,16 @@ test("kept rows are not lost without a warning in a rebuild that renames their t
   const config = await prepare(mariadb, other, { copied: family, logged });
   const details = (await doubtsOf({ ...config, ...anyTable("delete") })).map(({ detail }) => detail);
   expect(details).toContainEqual(expect.stringMatching(/`d`.`p` may differ.*kept rows were dropped with `d`.`old`/));
+});
+
+test.each([
+  ["s", "中", "SET sql_mode = ''; ALTER TABLE t MODIFY s VARCHAR(20), DEFAULT CHARSET latin1", /10006.*`s`/],
+  ["at", null, "SET explicit_defaults_for_timestamp = 0; ALTER TABLE t MODIFY at TIMESTAMP DEFAULT NOW()", /36061.*current time/],
+])("a kept row's %s stays %s through what a MODIFY only implies", async (column, value, alter, problem) => {
+  const copied = "CREATE TABLE t (k INT PRIMARY KEY, s VARCHAR(9), at TIMESTAMP NULL) CHARSET utf8mb4; INSERT t VALUES (1, '中', NULL)";
+  const config = await prepare(mariadb, other, { copied, logged: `DELETE FROM t; ${alter}` });
+  await expect(catchUp({ ...config, ...anyTable("delete") })).rejects.toThrow(problem);
+  expect(await other.sql(`SELECT ${column} FROM d.t`)).toEqual([{ [column]: value }]);
 });
 
 test("a partition that `binlog skip` has kept is not dropped by a repeat with IF EXISTS, unlike one that the source still has", async () => {

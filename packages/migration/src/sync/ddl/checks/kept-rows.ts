@@ -12,7 +12,7 @@ import {
 } from "@skein/mysql";
 import { dmErrors } from "../../../errors.ts";
 import { hasRows } from "../../../live/servers.ts";
-import { valueLoss } from "../../../shard/core/value-loss.ts";
+import { setsDefaultCharset, valueLoss } from "../../../shard/core/value-loss.ts";
 import { bytesOf } from "../../../target/core/meta-tables.ts";
 import { nullWhenClosed } from "../../../target/target-errors.ts";
 import { excerpt } from "../../core/excerpt.ts";
@@ -39,7 +39,7 @@ export async function refuseAlterOfFilteredRows(
   const route = router.route(schema, name);
   const cause = omissions.causesOf({ schema, name }).includes("operator") ? "`binlog skip` or `binlog replace`" : "filters";
   const effects = passingParts(options, statements() ?? [], event).flatMap((part) => [
-    ...effectsOfOtherRows(part, there),
+    ...effectsOfOtherRows(part, there, event),
     ...roundedDigits(options, { schema, name }, part, there),
   ]);
   for (const { effect, condition } of effects) {
@@ -103,7 +103,7 @@ export async function strictForKeptRows(
   const there = await keepingTable(options, { schema, name }, isMerged || hasOwnText, signal);
   if (there === null) return event;
   const parts = (statements() ?? []).flatMap(splitStatement).filter((part) => part.kind === "alterTable");
-  const conversions = parts.filter(({ changes }) => changes.some(convertsValues));
+  const conversions = parts.filter(({ changes }) => changes.some((change) => convertsValues(change) || setsDefaultCharset(change)));
   const replacesNulls = parts.some(({ changes }) => changes.some((change) => makesNotNull(change, there)));
   if (!replacesNulls && valueLoss(conversions, there, flavor, sessionFacts(event, collationNames)) === null) return event;
   return { ...event, sqlMode: sqlMode | strictAllTables };

@@ -1,5 +1,5 @@
 /** What an ALTER does to a row only because of the table's other rows. */
-import { type AlterChange, type DdlStatement, findColumn, quoteIdentifier, type TableDefinition } from "@skein/mysql";
+import { type AlterChange, type DdlStatement, findColumn, type QueryEvent, quoteIdentifier, type TableDefinition } from "@skein/mysql";
 import { addsRule } from "../../online/core/tool-difference.ts";
 
 export interface RowEffect {
@@ -9,7 +9,9 @@ export interface RowEffect {
   readonly condition: string;
 }
 
-export function effectsOfOtherRows(statement: DdlStatement, before: TableDefinition): RowEffect[] {
+type Session = Pick<QueryEvent, "explicitDefaultsForTimestamp">;
+
+export function effectsOfOtherRows(statement: DdlStatement, before: TableDefinition, session: Session): RowEffect[] {
   if (statement.kind !== "alterTable") return [];
   const { changes, ignore } = statement;
   const numbered = changes.flatMap((change) => numberedRows(change, before) ?? []);
@@ -17,8 +19,11 @@ export function effectsOfOtherRows(statement: DdlStatement, before: TableDefinit
     ...(dropsUnlisted(changes, before) ? [{ effect: "delete those whose values are no longer listed", condition: "TRUE" }] : []),
     ...numbered.map((condition) => ({ effect: "give them other numbers, and later changes would hit the wrong ones", condition })),
     ...changes
-      .flatMap((change) => requiredTimestamps(change, before))
+      .flatMap((change) => requiredTimestamps(change, before, session))
       .map((name) => ({ effect: "give their NULLs the current time", condition: `${quoteIdentifier(name)} IS NULL` })),
+    ...(changes.some((change) => becomesGenerated(change, before))
+      ? [{ effect: "replace their values with computed ones", condition: "TRUE" }]
+      : []),
     ...(ignore === true && changes.some((change) => addsRule(change) || convertsValues(change))
       ? [{ effect: "drop other duplicates, or other rows that break the new rule", condition: "TRUE" }]
       : []),
@@ -37,8 +42,14 @@ function numberedRows(change: AlterChange, before: TableDefinition): string | nu
   return old.autoIncrement ? null : `COALESCE(${quoteIdentifier(old.name)}, 0) = 0`;
 }
 
+function becomesGenerated(change: AlterChange, { columns }: TableDefinition): boolean {
+  if ((change.kind !== "modifyColumn" && change.kind !== "changeColumn") || change.column.generated === undefined) return false;
+  const old = findColumn(columns, change.kind === "changeColumn" ? change.from : change.column.name);
+  return old !== undefined && old.generated === undefined;
+}
+
 /** The nullable columns that the clause turns into a TIMESTAMP NOT NULL. Even a strict ALTER may then replace their NULLs. */
-function requiredTimestamps(change: AlterChange, { columns }: TableDefinition): string[] {
+function requiredTimestamps(change: AlterChange, { columns }: TableDefinition, session: Session): string[] {
   const nullable = (name: string) => columns.filter((column) => column.nullable && column === findColumn(columns, name));
   if (change.kind === "addIndex" && change.index.kind === "primary")
     return change.index.parts
@@ -46,7 +57,8 @@ function requiredTimestamps(change: AlterChange, { columns }: TableDefinition): 
       .flatMap(({ name, type }) => (type.name === "timestamp" ? name : []));
   if (change.kind !== "modifyColumn" && change.kind !== "changeColumn") return [];
   const { column } = change;
-  const isRequired = column.nullable === false || column.keys?.includes("primary") === true;
+  const isNullable = column.nullable ?? session.explicitDefaultsForTimestamp !== false;
+  const isRequired = !isNullable || column.keys?.includes("primary") === true;
   if (column.type.name !== "timestamp" || !isRequired) return [];
   return nullable(change.kind === "changeColumn" ? change.from : column.name).map(({ name }) => name);
 }
