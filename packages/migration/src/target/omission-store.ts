@@ -42,14 +42,14 @@ export async function countOmissions(target: Queries, place: OmissionPlace, sign
   return Number((await select(target, "COUNT(*)", place, signal))[0]?.[0] ?? 0);
 }
 
-/** Lists those of all these sources. `clear` removes them, but none that was noted since. */
+/** Lists those of all these sources. `clear` removes those that it is told to, unless they were noted again since. */
 export async function presentOmissions(target: Queries, places: readonly [OmissionPlace, ...OmissionPlace[]], signal: AbortSignal) {
   const all = (await Promise.all(places.map((place) => listOmissions(target, place, signal)))).flat();
   return {
     all,
-    async clear(): Promise<void> {
-      const numbers = all.map(({ number }) => number).join();
-      if (all.length > 0) await target.query(`DELETE FROM ${omissionTable(places[0])} WHERE \`number\` IN (${numbers})`, signal);
+    async clear(isSettled: (omission: Omission) => boolean): Promise<void> {
+      const numbers = all.flatMap((omission) => (isSettled(omission) ? omission.number : [])).join();
+      if (numbers !== "") await target.query(`DELETE FROM ${omissionTable(places[0])} WHERE \`number\` IN (${numbers})`, signal);
     },
   };
 }

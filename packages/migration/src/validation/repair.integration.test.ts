@@ -115,6 +115,17 @@ describe("rows that only the target has", () => {
     expect(await target.sql("SELECT * FROM d.t")).toEqual([{ id: "1", s: "abc" }]);
   });
 
+  test("stay protected in a table that the source has dropped, although a repair finds all others equal", async () => {
+    const copied = "CREATE TABLE t (id INT PRIMARY KEY); INSERT t VALUES (7); CREATE TABLE u LIKE t";
+    const config = await prepare(source, target, { copied, logged: "DO 0" });
+    await using task = runningTask(config);
+    await skipNext(task.running, config, source, "DROP TABLE d.t");
+    expect(await repair(task, { allRows: true, apply: "" }, never)).toMatchObject({ plan: "", remaining: [] });
+    await source.sql("DROP TABLE IF EXISTS d.t");
+    expect((await task.running.ended).error).toMatchObject({ code: 36061 });
+    expect(await ids()).toBe("7");
+  });
+
   test.each([
     ["DOUBLE PRIMARY KEY", "DOUBLE PRIMARY KEY"],
     ["INT PRIMARY KEY", "VARCHAR(9) PRIMARY KEY"],

@@ -5,15 +5,18 @@
  * read to its end. If it names none of them, no change is on its way, and later ones will wait for the locks.
  */
 import { hexDigest } from "@skein/base";
-import { openConnection } from "@skein/mysql";
+import { openConnection, unquoteTable } from "@skein/mysql";
 import { describeDifference, rowByRow } from "../compare/core/rows.ts";
 import { readKeptRows, settleWithoutExtraRows } from "../compare/extra-rows.ts";
 import type { Confirmed, LiveComparison } from "../compare/live-comparison.ts";
 import type { Servers } from "../compare/servers.ts";
 import { drain, openTaskComparison, type RunningTask, serversOf, settle } from "../compare/task-comparison.ts";
 import { dmErrors } from "../errors.ts";
+import { selectionOf } from "../filter/core/table-selection.ts";
+import { tableName } from "../shard/core/group.ts";
 import { packetBytesSpare } from "../sync/rows/core/statement-groups.ts";
 import { textOf } from "../target/core/meta-tables.ts";
+import type { Omission } from "../target/core/omission.ts";
 import { lenientMode, strictMode } from "../target/core/strictness.ts";
 import { presentOmissions } from "../target/omission-store.ts";
 import { presentWarnings } from "../target/row-warning-store.ts";
@@ -71,7 +74,7 @@ export async function repair(task: RunningTask, request: RepairRequest, signal: 
   // A warning's table may have been renamed or have passed its rows on, so only the whole task can prove it wrong.
   const clearIfEqual = async () => {
     if (!request.allRows || remaining([]).length > 0) return [];
-    await omissions.clear();
+    await omissions.clear(settledBy(live, task));
     return await warnings.clear();
   };
   if (request.apply === "") return { plan, lines, repaired: 0, remaining: remaining(planned), cleared: await clearIfEqual() };
@@ -97,6 +100,15 @@ export async function repair(task: RunningTask, request: RepairRequest, signal: 
 export async function clearWarnings(task: RunningTask, signal: AbortSignal): Promise<string[]> {
   await using servers = serversOf(task);
   return await (await presentWarnings(servers.target.pool, task.subtasks, signal)).clear();
+}
+
+/** A comparison says nothing about a table that only the target still has. */
+function settledBy(live: LiveComparison, { subtasks }: RunningTask): (omission: Omission) => boolean {
+  const routers = subtasks.map((subtask) => selectionOf(subtask).router);
+  return ({ table, cause }) => {
+    const { schema, name } = unquoteTable(table);
+    return cause !== "dropped" || name === "" || routers.some((router) => live.tables.has(tableName(router.route(schema, name))));
+  };
 }
 
 async function reopenErrors({ subtasks }: RunningTask, servers: Servers, live: LiveComparison, signal: AbortSignal) {

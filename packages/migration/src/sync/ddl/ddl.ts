@@ -343,7 +343,7 @@ export class DdlHandler {
       const met = logged.unfiltered(existing(outline, event.schema)).filter(isDue);
       if (isConditional(outline)) await refuseConditionalChange(this.#options, met, event, signal);
       const inSchema = database !== null && logged.isLetPass() ? omissions.dropped.filter(({ schema }) => schema === database) : [];
-      if (!outline.orReplace) await refuseChangeOfDropped(this.#options, [...met, ...inSchema], event, signal);
+      if (!outline.orReplace || logged.isLetPass()) await refuseChangeOfDropped(this.#options, [...met, ...inSchema], event, signal);
     }
     if (isFailedReplacement(event, outline)) {
       log.info("the source dropped a table and failed to recreate it", { sql, errorCode: event.errorCode });

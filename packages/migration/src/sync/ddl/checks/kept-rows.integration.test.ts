@@ -159,6 +159,7 @@ test.each([
 test.each([
   ["DROP TABLE d.t", "DROP TABLE IF EXISTS d.t"],
   ["DROP TABLE d.t", "DROP DATABASE IF EXISTS d"],
+  ["DROP TABLE d.t", "CREATE OR REPLACE TABLE d.t (k INT)"],
 ])("a table that `binlog skip` has kept from %s is not taken by %s", async (skipped, later) => {
   const config = await prepare(mariadb, other, { copied: "CREATE TABLE t (k INT PRIMARY KEY)", logged: "INSERT t VALUES (1)" });
   const running = start(config);

@@ -393,6 +393,11 @@ export class RebuiltDdl {
   trackOnly(statement: DdlStatement, event: QueryEvent): DdlOutcome {
     const { tracker, tables, collationNames, log } = this.#options;
     let changes: readonly TrackedChange[] = [];
+    // A saved structure is forgotten only if the tracker loses the table.
+    for (const { schema = event.schema, name } of statement.kind === "dropTables" ? statement.tables : []) {
+      const known = tables.isTracked(schema, name) ? tables.current(schema, name) : null;
+      if (known !== null) tracker.setTable(known);
+    }
     try {
       changes = tracker.apply(statement, sessionFacts(event, collationNames));
     } catch (error) {
