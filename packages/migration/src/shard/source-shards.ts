@@ -4,9 +4,8 @@ import { formatPosition, type Position, parsePosition, type ReferencesSpec, type
 import type { SubtaskConfig } from "../config/subtask-config.ts";
 import { dmErrors } from "../errors.ts";
 import { hasOtherExtracts } from "../extracted/others-rows.ts";
-import { isPlainName } from "../filter/core/name-pattern.ts";
 import type { OnlineDdl } from "../filter/core/online-ddl.ts";
-import type { Router } from "../filter/core/router.ts";
+import { type Router, suggestsEarlierShards } from "../filter/core/router.ts";
 import { hasRows } from "../live/servers.ts";
 import type { Operators } from "../sync/core/operators.ts";
 import type { EventPlace, LogOrder } from "../sync/log/core/log-order.ts";
@@ -129,13 +128,10 @@ export class SourceShards {
     }
   }
 
-  /** Nothing tells where rows from before the task came from, unless the route extracts a value. One that names many tables suggests it. */
   async #mayHaveEarlierShards(tables: Tables, { schema, table }: TableRef, signal: AbortSignal): Promise<boolean> {
     const { router, target } = this.#options;
-    const [rule, route] = [router.ruleOf(schema, table), router.route(schema, table)];
-    if (rule === null || rule.targetTable === "" || route.extracted.length > 0) return false;
-    if ((isPlainName(rule.schemaPattern) && isPlainName(rule.tablePattern)) || tables.hasOnlyCopiedRows(schema, table)) return false;
-    return await hasRows(target, bytesOf(tableName(route)), signal);
+    if (!suggestsEarlierShards(router, schema, table) || tables.hasOnlyCopiedRows(schema, table)) return false;
+    return await hasRows(target, bytesOf(tableName(router.route(schema, table))), signal);
   }
 
   get isPessimistic(): boolean {

@@ -36,6 +36,13 @@ export interface Router {
   sourcesOf(schema: string, target: Pick<Route, "schema" | "table">): { readonly names: readonly string[]; readonly isComplete: boolean };
 }
 
+/** Nothing tells where rows from before the task came from, unless the route extracts a value. One that names many tables suggests shards. */
+export function suggestsEarlierShards(router: Router, schema: string, table: string): boolean {
+  const rule = router.ruleOf(schema, table);
+  if (rule === null || rule.targetTable === "" || router.route(schema, table).extracted.length > 0) return false;
+  return !(isPlainName(rule.schemaPattern) && isPlainName(rule.tablePattern));
+}
+
 export function createRouter(rules: readonly RouteRule[], options: { readonly caseSensitive: boolean; readonly sourceId: string }): Router {
   const compiled = rules.map((rule) => {
     const extract = (part: RouteRule["extractTable"]) => (part === null ? null : { column: part.column, regexp: safeRegExp(part.regexp) });

@@ -12,7 +12,7 @@ import {
   type SessionFacts,
   type TableDefinition,
 } from "@skein/mysql";
-import { dropsUnlisted } from "../../sync/ddl/core/row-set-effects.ts";
+import { dropsUnlisted, setsRowlessEngine } from "../../sync/ddl/core/row-set-effects.ts";
 import { dropsDuplicates, followsRow, retiredBy } from "./change.ts";
 import { columnOf, fillsAlike, hasKey, holds, nameOf, readsClock } from "./structure.ts";
 
@@ -126,14 +126,10 @@ function statedLoss(part: AlterTable, target: TableDefinition): string | null {
     if (clause.kind === "addColumn" && clause.column.autoIncrement === true && columnOf(target, nameOf(clause.column)) === undefined)
       return "numbers the rows";
     if (clause.kind === "systemVersioning" && clause.action === "drop") return "drops the history";
-    if (clause.kind === "options" && clause.options.some(({ name, value }) => name === "ENGINE" && rowless.test(value)))
-      return "drops the rows";
+    if (setsRowlessEngine(clause)) return "drops the rows";
   }
   return null;
 }
-
-/** Engines that keep no rows of their own. */
-const rowless = /^(?:blackhole|federated|merge|mrg_myisam)$/i;
 
 /** AUTO_INCREMENT replaces zeros. */
 function keepsValues(was: ColumnDefinition, now: ColumnDefinition | undefined): boolean {

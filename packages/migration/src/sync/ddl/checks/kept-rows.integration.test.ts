@@ -21,6 +21,7 @@ test.each([
   ["SET sql_mode = ''; ALTER TABLE t MODIFY s VARCHAR(3)", /10006.*column 's'/],
   ["SET STATEMENT sql_mode = '', lock_wait_timeout = 9 FOR ALTER TABLE t MODIFY s VARCHAR(3)", /10006.*column 's'/],
   ["SET sql_mode = TRADITIONAL; SET STATEMENT sql_mode = '' FOR ALTER TABLE t MODIFY s VARCHAR(3)", /10006.*column 's'/],
+  ["ALTER TABLE t ENGINE = MERGE", /36061.*drop them all/],
   ["ALTER TABLE t MODIFY n INT AS (v * 2) STORED", /36061.*computed ones/],
   ["SET sql_mode = ''; ALTER TABLE t MODIFY s VARCHAR(20)", null],
   ["SET sql_mode = ''; ALTER TABLE t MODIFY s VARCHAR(70000)", null],

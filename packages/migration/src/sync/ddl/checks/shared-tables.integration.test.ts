@@ -10,7 +10,7 @@ import { endpointOf } from "../../../endpoint.ts";
 import { expectSources } from "../../../shard/task-locks.ts";
 import { testSubtask } from "../../../testing/subtask.ts";
 import type { CopyWatermarks } from "../../tables/tables.ts";
-import { catchUp, doubtsOf, prepare, warningsOf } from "../../testing/history.ts";
+import { catchUp, copyWith, doubtsOf, prepare, warningsOf } from "../../testing/history.ts";
 import { comparedWarnings, expectEqual, never, start, synced, world } from "../../testing/running-unit.ts";
 
 const servers = new AsyncDisposableStack();
@@ -368,6 +368,28 @@ test.each([
   const replication = catchUp(config, world, await loadCopyState(connection, config, "mariadb"));
   await (code === null ? replication : expect(replication).rejects.toMatchObject({ code }));
   expect(await target.sql("SELECT 1 FROM information_schema.TABLES WHERE TABLE_SCHEMA = 'd'")).toHaveLength(code === null ? 0 : 2);
+});
+
+test.each([
+  ["TRUNCATE d.s1", 36140],
+  ["SET sql_mode = ''; ALTER TABLE d.s1 MODIFY v VARCHAR(3)", 36151],
+])("rows that a merged table had before the copy count as a shard's for %s", async (sql, code) => {
+  const table = "(id INT PRIMARY KEY, v VARCHAR(9))";
+  await prepare(source, target, {
+    prepared: `CREATE TABLE s ${table}; INSERT s VALUES (9, 'history')`,
+    copied: "",
+    logged: `CREATE TABLE s1 ${table}`,
+  });
+  await target.sql("DROP DATABASE dm_meta");
+  const config = testSubtask(source, target, {
+    mode: "all",
+    routes: [{ ...plain, schemaPattern: "d", tablePattern: "s?", targetTable: "s" }],
+  });
+  await copyWith(config);
+  await source.sql(sql);
+  await using connection = await openConnection(world, endpointOf(config.to), { mode: "bytes" });
+  await expect(catchUp(config, world, await loadCopyState(connection, config, "mariadb"))).rejects.toMatchObject({ code });
+  expect(await target.sql("SELECT v FROM d.s")).toEqual([{ v: "history" }]);
 });
 
 test("DROP DATABASE drops a routed schema that has no other tables", async () => {

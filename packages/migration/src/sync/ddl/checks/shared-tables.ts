@@ -13,7 +13,7 @@ import {
 import { listTables } from "../../../copy/source/source.ts";
 import { dmErrors } from "../../../errors.ts";
 import { hasOtherExtracts } from "../../../extracted/others-rows.ts";
-import type { Route } from "../../../filter/core/router.ts";
+import { type Route, suggestsEarlierShards } from "../../../filter/core/router.ts";
 import { hasRows } from "../../../live/servers.ts";
 import { changesCascades } from "../../../shard/core/cascades.ts";
 import { shardName, tableName } from "../../../shard/core/group.ts";
@@ -179,7 +179,8 @@ async function firstMerged(options: DdlHandlerOptions, names: readonly PlaceName
     const target = tableName(router.route(schema, name));
     const own = names.map((each) => router.route(each.schema, each.name)).filter((route) => tableName(route) === target);
     const isShared = others.some(({ route }) => foldName(tableName(route)) === foldName(target));
-    if (!isShared && !(await hasOtherExtracts(options.target, own, signal))) continue;
+    const hadShards = suggestsEarlierShards(router, schema, name) && tables.originOf(schema, name).hadRows;
+    if (!isShared && !hadShards && !(await hasOtherExtracts(options.target, own, signal))) continue;
     await beforeExecute();
     return { shard: quoteTable(schema, name), target };
   }

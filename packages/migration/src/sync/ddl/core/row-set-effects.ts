@@ -24,6 +24,7 @@ export function effectsOfOtherRows(statement: DdlStatement, before: TableDefinit
     ...(changes.some((change) => becomesGenerated(change, before))
       ? [{ effect: "replace their values with computed ones", condition: "TRUE" }]
       : []),
+    ...(changes.some(setsRowlessEngine) ? [{ effect: "drop them all", condition: "TRUE" }] : []),
     ...(ignore === true && changes.some((change) => addsRule(change) || convertsValues(change))
       ? [{ effect: "drop other duplicates, or other rows that break the new rule", condition: "TRUE" }]
       : []),
@@ -34,6 +35,11 @@ export function effectsOfOtherRows(statement: DdlStatement, before: TableDefinit
 export function dropsUnlisted(changes: readonly AlterChange[], { partitioning = "" }: TableDefinition): boolean {
   return /^LIST\b/i.test(partitioning) && changes.some(({ kind }) => kind === "reorganizePartition");
 }
+
+/** An engine that keeps no rows of its own. */
+export const setsRowlessEngine = (change: AlterChange): boolean =>
+  change.kind === "options" &&
+  change.options.some(({ name, value }) => name === "ENGINE" && /^(?:blackhole|federated|merge|mrg_myisam)$/i.test(value));
 
 function numberedRows(change: AlterChange, before: TableDefinition): string | null {
   if (!("column" in change) || change.column.autoIncrement !== true) return null;
