@@ -30,6 +30,24 @@ test("a way back is warned of another task that still replicates its database", 
   expect(await dmctl("cutover t --dry-run")).not.toContain("create no tables");
 });
 
+test("both directions read the rows of tables that the hook has written and then altered", async () => {
+  await using own = await startMigration();
+  const { source, target, dmctl, untilEqual } = own;
+  const hook = async (line: string, run: () => Promise<unknown>) => {
+    expect(await dmctl(line, "false")).toContain("the hook failed");
+    await run();
+    expect(await dmctl(line, "true")).toContain("Verdict: equal");
+    await untilEqual();
+  };
+  // Afterwards both sides have the same order of columns, which is not that of the logged rows.
+  await target.sql("ALTER TABLE store.log MODIFY note TEXT FIRST");
+  await hook("cutover t", () => target.sql("INSERT store.log VALUES ('new', 2); ALTER TABLE store.log MODIFY n INT FIRST"));
+  expect(await dmctl("cutover t --back --dry-run")).toContain("Verdict: ready");
+  await source.sql("SET STATEMENT sql_log_bin = 0 FOR ALTER TABLE shop.log MODIFY note TEXT FIRST");
+  await hook("cutover t --back", () => source.sql("INSERT shop.log VALUES ('old', 3); ALTER TABLE shop.log MODIFY n INT FIRST"));
+  expect(await target.sql("SELECT n FROM store.log WHERE note IN ('new', 'old') ORDER BY n")).toEqual([{ n: "2" }, { n: "3" }]);
+}, 120_000);
+
 test("the way back reads by position from a new side that has turned its GTIDs off", async () => {
   const { target, dmctl, untilEqual } = migration;
   await target.sql(["ON_PERMISSIVE", "OFF_PERMISSIVE", "OFF"].map((mode) => `SET GLOBAL gtid_mode = ${mode}`).join(";"));

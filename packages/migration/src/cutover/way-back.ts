@@ -29,6 +29,7 @@ import { enabledEvents, outsideChildren } from "./left-behind.ts";
 import type { OldAccount } from "./old-accounts.ts";
 import { warnOfOtherWaysBack, warnOfOtherWaysThere } from "./other-tasks.ts";
 import type { RunContext } from "./run-context.ts";
+import { setStructuresAside, startFromStructures } from "./switch-structures.ts";
 
 /** Whether one is wanted. Throws 43106 if it is wanted but would not work. Changes nothing. */
 export async function checkWayBack(
@@ -138,6 +139,7 @@ export async function prepareWayBack(run: RunContext, pairings: readonly Pairing
         databases: await migratedDatabases(run, forward, nameFolding(now), signal),
         ignoresCase: { old: old.lowerCaseTableNames !== 0, now: now.lowerCaseTableNames !== 0 },
       });
+  await setStructuresAside(servers, config, pairings, nameFolding(now), signal);
   const { file, offset, gtids } = await logEnd(servers.target, signal, true);
   const binlogGtid = sourcesOf(run.leader.state).get(config.sourceId)?.enableGtid === true ? gtids : "";
   const meta = { binlogName: file, binlogPos: offset, binlogGtid };
@@ -170,12 +172,13 @@ async function migratedDatabases(
 }
 
 /** Safe to repeat: a subtask that has been started keeps its checkpoint. */
-export async function startWayBack({ leader, master, questions, say }: RunContext, toml: string, signal: AbortSignal): Promise<void> {
+export async function startWayBack(run: RunContext, toml: string, signal: AbortSignal): Promise<void> {
+  const { leader, master, questions, servers, say } = run;
   const config = subtaskFromToml(toml, null, { decrypt: (text) => master.cipher.decrypt(text) });
   const { name: task, sourceId: source } = config;
   const stage = leader.state.stages.get(source)?.get(task);
   if (stage !== "Running") {
-    await master.parts.removeMeta(config, signal);
+    await startFromStructures(servers.at(0), config, () => master.parts.removeMeta(config, signal), signal);
     const subtasks = [{ source, task, toml }];
     await leader.apply(
       stage === undefined ? { kind: "addSubtasks", subtasks, stage: "Stopped", cliArgs: null } : { kind: "updateSubtasks", subtasks },

@@ -32,6 +32,7 @@ export const metaTableSuffixes = [
   "ddl_step",
   "row_warning",
   "omission",
+  "switch_structure",
   "shard_group",
   "shard_source",
 ] as const;
