@@ -453,7 +453,7 @@ export const unitErrors = {
     36210,
     (table: string, other: string, columns: string) =>
       `${table} was replaced by ${other}, which lacks the values of the target's own ${columns}`,
-    "Please fill the columns again. The former table has their values until the source drops it; a filter for `drop table` keeps it.",
+    "Please fill the columns again. The former table has their values until the source drops it; a filter for `drop table` keeps it if it covers the name that it has by then.",
     { level: "medium" },
   ),
   valueChanged: syncUnit(

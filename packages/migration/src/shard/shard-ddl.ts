@@ -27,9 +27,10 @@ import { dmErrors } from "../errors.ts";
 import { excerpt } from "../sync/core/excerpt.ts";
 import { refuseAlterOfFilteredRows } from "../sync/ddl/checks/kept-rows.ts";
 import { refuseOwnValues } from "../sync/ddl/checks/refused-alters.ts";
-import type { ReplacedTables } from "../sync/ddl/checks/replaced-tables.ts";
+import { warnOfReplacedTables } from "../sync/ddl/checks/replaced-tables.ts";
 import { withoutCounter } from "../sync/ddl/core/counter-option.ts";
 import { sessionFacts } from "../sync/ddl/core/ddl-session.ts";
+import { nameChangesOf } from "../sync/ddl/core/former-tables.ts";
 import { filterClauses, isIgnored, judgeStatement } from "../sync/ddl/core/judge-statement.ts";
 import { treatmentOf } from "../sync/ddl/core/statement-treatment.ts";
 import { concernedNames } from "../sync/ddl/core/written-statement.ts";
@@ -64,7 +65,6 @@ export interface ShardDdlOptions extends DdlHandlerOptions {
   readonly rebuilt: RebuiltDdl;
   readonly zones: TimeZones;
   readonly charsets: SchemaCharsets;
-  readonly replaced: ReplacedTables;
 }
 
 /** A logged statement, with the ways of a task without shards to read and replicate it. */
@@ -518,12 +518,10 @@ export class ShardDdl {
   /** As a task without shards would. */
   async #plainly({ statements }: Part, { isWhole }: Turn): Promise<DdlOutcome> {
     const { event, replicate, signal } = this.#logged;
-    const { rebuilt, replaced, steps, flavor } = this.#options;
+    const { rebuilt, steps } = this.#options;
     if (isWhole) return await replicate();
-    for (const statement of steps.isRepeat ? [] : statements) {
-      const outline = orElse(null, () => outlineStatement(printStatement(statement, { dialect: flavor }), { flavor }));
-      if (outline !== null) await replaced.watch(outline, event.schema, signal);
-    }
+    for (const statement of steps.isRepeat ? [] : statements)
+      await warnOfReplacedTables(this.#options, nameChangesOf(statement, event.schema), event.end, signal);
     return await rebuilt.run(statements, event, signal);
   }
 

@@ -5,7 +5,12 @@ import type { SubtaskConfig } from "../config/subtask-config.ts";
 import { listTables, openSource } from "../copy/source/source.ts";
 import { dmErrors } from "../errors.ts";
 import { routedTables, selectionOf } from "../filter/core/table-selection.ts";
-import type { TableRef } from "./core/group.ts";
+import { rowsIfThere } from "../live/servers.ts";
+import { metaTable, textLiteral, textOf } from "../target/core/meta-tables.ts";
+import { droppedTables } from "../target/core/omission.ts";
+import { listOmissions } from "../target/omission-store.ts";
+import type { Target } from "../target/target.ts";
+import { type TableRef, tableName } from "./core/group.ts";
 import { addressOf, type RoutedShard, type TaskSubtasks } from "./key-collisions.ts";
 
 export interface TaskTable extends RoutedShard {
@@ -13,10 +18,14 @@ export interface TaskTable extends RoutedShard {
   readonly isOwnSource: boolean;
 }
 
-/** The present tables of all the task's sources; none if no two can meet in the target. Throws 36152 if no master answers. */
+/**
+ * The present tables of all the task's sources; none if no two can meet in the target. Without `shard-mode`, also those that another
+ * source has lost, since their rows may still be there. Throws 36152 if no master answers.
+ */
 export async function readTaskTables(
   world: World,
   config: SubtaskConfig,
+  target: Pick<Target, "query">,
   readSubtasks: TaskSubtasks | undefined,
   signal: AbortSignal,
 ): Promise<TaskTable[]> {
@@ -28,10 +37,24 @@ export async function readTaskTables(
   const tables: TaskTable[][] = [];
   for (const subtask of [config, ...others]) {
     await using connection = await openSource(world, subtask.from, signal);
-    const shards = routedTables({ subtask, tables: await listTables(connection, signal) });
+    const recorded = subtask === config || config.shardMode !== "" ? [] : await recordedTables(target, config, subtask.sourceId, signal);
+    const named = new Map([...recorded, ...(await listTables(connection, signal))].map((each) => [tableName(each), each]));
+    const shards = routedTables({ subtask, tables: [...named.values()] });
     tables.push(shards.map((shard) => ({ ...shard, source: subtask.sourceId, isOwnSource: subtask === config })));
   }
   return tables.flat();
+}
+
+/** Those that the source's copy has brought, that its checkpoint has a structure for, or that were kept when it dropped them. */
+async function recordedTables(target: Pick<Target, "query">, config: SubtaskConfig, sourceId: string, signal: AbortSignal) {
+  const tables: TableRef[] = [];
+  for (const records of ["copy_table", "syncer_checkpoint"]) {
+    const from = `${metaTable(config.metaSchema, config.name, records)} WHERE id = ${textLiteral(sourceId)} AND cp_table <> ''`;
+    for (const [schema = "", table = ""] of (await rowsIfThere(target, `SELECT cp_schema, cp_table FROM ${from}`, signal)) ?? [])
+      tables.push({ schema: textOf(schema), table: textOf(table) });
+  }
+  const dropped = droppedTables(await listOmissions(target, { ...config, sourceId }, signal));
+  return [...tables, ...dropped.map(({ schema, name }) => ({ schema, table: name }))];
 }
 
 /** Of the tables that were taken out of the task, those that a route has merged into another. Their rows are still there. */

@@ -4,8 +4,8 @@
  * clears them there.
  */
 import { Semaphore } from "@skein/base";
-import { quoteTable, unquoteTable } from "@skein/mysql";
-import { isByFilter, type Omission } from "../target/core/omission.ts";
+import { quoteTable } from "@skein/mysql";
+import { droppedTables, isByFilter, type Omission } from "../target/core/omission.ts";
 import { countOmissions, createOmissionTable, listOmissions, type OmissionPlace, omissionStatement } from "../target/omission-store.ts";
 import type { Target } from "../target/target.ts";
 import type { PlaceName } from "./ddl/core/written-statement.ts";
@@ -42,11 +42,8 @@ export class Omissions {
     return [this.#stored, this.#unsaved].some((all) => all.values().some(isByFilter));
   }
 
-  /** The tables that the source has dropped or renamed, and the target has kept. */
   get dropped(): PlaceName[] {
-    return [...this.#stored.values(), ...this.#unsaved.values()]
-      .flatMap(({ table, cause }) => (cause === "dropped" ? unquoteTable(table) : []))
-      .filter(({ name }) => name !== "");
+    return droppedTables([...this.#stored.values(), ...this.#unsaved.values()]);
   }
 
   note({ schema, name }: PlaceName, cause: Cause): void {

@@ -52,15 +52,21 @@ export class Statements {
     const outcome = await this.#ddl.handle({ ...event, end: ownEnd(place, order) }, place, signal);
     progress.executingDdl = null;
     const temporaryTables = ddl.temporary.takeUnsaved();
+    const formerTables = ddl.formerTables.takeUnsaved();
     const outdated = structures.outdateStatements(outcome.outdated ?? [], event.end);
-    if (temporaryTables !== null || outdated.length + outcome.changes.length + outcome.executed + outcome.statements.length > 0) {
+    if (
+      temporaryTables !== null ||
+      formerTables !== null ||
+      outdated.length + outcome.changes.length + outcome.executed + outcome.statements.length > 0
+    ) {
       await this.#applyEarlierRows();
       // Structures from before the statement go first, or a table that it has dropped would count as saved.
       const earlier = ddl.tables.takeUnsaved().map((table) => structures.keepStatement(table, applier.applied));
       const changes = outcome.changes.flatMap((change) => this.#checkpointStatements(change, event.end));
       const statements = [...earlier, ...changes, ...outdated, ...outcome.statements];
-      // Only now, since the checkpoints of earlier rows must have the earlier list.
+      // Only now, since the checkpoints of earlier rows must have the earlier lists.
       if (temporaryTables !== null) store.keep({ temporaryTables });
+      if (formerTables !== null) store.keep({ formerTables });
       if (event.endsTransaction) applier.advance({ end: event.end, gtid: null, rowsEvent: 0, changes: new Map() }, true);
       await applier.flush(statements);
     }

@@ -9,6 +9,7 @@
 import { type Connection, type GtidSet, type Position, parseGtidSet } from "@skein/mysql";
 import { dmErrors } from "../errors.ts";
 import type { GaleraMark } from "../galera.ts";
+import type { SavedFormerTables } from "../sync/ddl/core/former-tables.ts";
 import type { AlteredTable } from "../sync/guards/core/altered-tables.ts";
 import { createCheckpointTables, metaTable, textLiteral, textOf } from "./core/meta-tables.ts";
 import type { Target } from "./target.ts";
@@ -35,6 +36,7 @@ export interface KeptFacts {
   readonly landmark?: Landmark;
   /** See `TemporaryTables`. */
   readonly temporaryTables?: readonly string[];
+  readonly formerTables?: SavedFormerTables;
   readonly alteredTables?: readonly AlteredTable[];
   /** See `FilterEffects`. */
   readonly areFiltersIdle?: boolean;
@@ -92,6 +94,7 @@ interface StoredFacts {
   readonly setback?: StoredPosition | undefined;
   readonly landmark?: Landmark | undefined;
   readonly temporaryTables?: readonly string[] | undefined;
+  readonly formerTables?: SavedFormerTables | undefined;
   readonly alteredTables?: readonly AlteredTable[] | undefined;
   readonly areFiltersIdle?: true | undefined;
   readonly mode?: string | undefined;
@@ -166,6 +169,7 @@ export function createCheckpointStore(target: Target, flavor: "mysql" | "mariadb
             ...(facts?.setback && { setback: positionOf(...facts.setback) }),
             ...(facts?.landmark && { landmark: facts.landmark }),
             ...(facts?.temporaryTables && { temporaryTables: facts.temporaryTables }),
+            ...(facts?.formerTables && { formerTables: facts.formerTables }),
             ...(facts?.alteredTables && { alteredTables: facts.alteredTables }),
             ...(facts?.areFiltersIdle && { areFiltersIdle: true }),
             ...(facts?.mode && { mode: facts.mode }),
@@ -194,6 +198,7 @@ export function createCheckpointStore(target: Target, flavor: "mysql" | "mariadb
         setback: storedPosition(kept.setback),
         landmark: kept.landmark,
         temporaryTables: kept.temporaryTables?.length === 0 ? undefined : kept.temporaryTables,
+        formerTables: kept.formerTables?.length === 0 ? undefined : kept.formerTables,
         alteredTables: kept.alteredTables?.length === 0 ? undefined : kept.alteredTables,
         areFiltersIdle: kept.areFiltersIdle === true || undefined,
         mode: kept.mode,

@@ -19,6 +19,7 @@ import type { ShadowRows } from "../online/core/shadow-rows.ts";
 import type { TablePlaces } from "../rows/core/table-places.ts";
 import type { PendingAlters } from "../tables/pending-alters.ts";
 import type { Tables } from "../tables/tables.ts";
+import type { FormerTables } from "./core/former-tables.ts";
 import type { TemporaryTables } from "./core/temporary-tables.ts";
 import type { PlaceName } from "./core/written-statement.ts";
 import type { NameFolding } from "./server-defaults.ts";
@@ -34,6 +35,7 @@ export interface DdlHandlerOptions {
   readonly tables: Tables;
   readonly places: Pick<TablePlaces, "hasBegun">;
   readonly temporary: TemporaryTables;
+  readonly formerTables: FormerTables;
   readonly definitions: Pick<DefinitionGuard, "mark" | "markSchemas" | "warn" | "standing">;
   /** Null if the task does not compare rows after schema changes. */
   readonly altered: ComparisonQueue | null;

@@ -21,13 +21,13 @@ import { isCreatedByTool, isDroppedForSwap, isSwappedNext } from "../online/tool
 import { keyOf } from "../rows/core/table-key.ts";
 import { refuseRowStatement, refuseWritingQuery, warnOfSkippedRows } from "../rows/row-statements.ts";
 import { warnOfFilteredRows } from "./checks/filtered-rows.ts";
-import { refuseAlterOfFilteredRows, strictForKeptRows } from "./checks/kept-rows.ts";
+import { refuseAlterOfFilteredRows, strictForKeptRows, warnOfNewCascades } from "./checks/kept-rows.ts";
 import { warnOfOvertakenFilters } from "./checks/overtaken-filters.ts";
 import { meetsOwnValues } from "./checks/own-values.ts";
 import { refuseOwnValues, refuseRewrite } from "./checks/refused-alters.ts";
 import { isConditional, refuseChangeOfDropped, refuseConditionalChange, refuseDropOfTwin } from "./checks/refused-drops.ts";
 import { refuseRemoteEngine } from "./checks/remote-engine.ts";
-import { ReplacedTables } from "./checks/replaced-tables.ts";
+import { warnOfReplacedTables } from "./checks/replaced-tables.ts";
 import {
   refuseOtherExtracts,
   refuseSharedAlter,
@@ -41,6 +41,7 @@ import { refuseViewInTheWay } from "./checks/target-views.ts";
 import { refuseUnreadableName } from "./checks/unreadable-names.ts";
 import type { SessionDefaults } from "./core/ddl-session.ts";
 import { type DdlWay, ddlWay } from "./core/ddl-way.ts";
+import { nameChangesOfOutline } from "./core/former-tables.ts";
 import { isIgnored, judgeSequences } from "./core/judge-statement.ts";
 import { isFailedReplacement, parseAsServer } from "./core/logged-statement.ts";
 import { type Rename, renamesOf } from "./core/rename-evidence.ts";
@@ -79,7 +80,6 @@ export class DdlHandler {
   readonly #forOperator: RebuiltDdl;
   readonly #readBack: ReadBack;
   readonly #spellings: OtherSpellings;
-  readonly #replaced: ReplacedTables;
   readonly #written: WrittenDdlOptions;
   #isReady = false;
   #sessionDefaults: SessionDefaults | null = null;
@@ -97,7 +97,6 @@ export class DdlHandler {
     this.#charsets = new SchemaCharsets(options);
     this.#readBack = new ReadBack(options);
     this.#spellings = new OtherSpellings(options);
-    this.#replaced = new ReplacedTables(options);
     const shared = {
       ...options,
       steps: this.#steps,
@@ -168,6 +167,7 @@ export class DdlHandler {
     }
     if (outline?.what === "create table" && outcome.executed > 0) await startCounter(this.#options, logged, signal);
     await noteAlteredTables(this.#options, logged, outcome.changes, signal);
+    if (outcome.executed > 0) warnOfNewCascades(this.#options, outcome.changes);
     if (outcome.executed > 0)
       await warnOfLastingDoubts({ ...this.#options, zones: this.#zones, settled, targetsBefore }, outcome.changes, logged, signal);
     // The source's defaults have changed even if the target's have not.
@@ -211,7 +211,7 @@ export class DdlHandler {
     const isReplaced = operators.at(place.start).some(({ kind }) => kind === "replace");
     const judged = isReplaced ? { rebuilt: this.#forOperator, eventFilter: operatorFilter } : { rebuilt: this.#rebuilt };
     const sharded: ShardDdl = new ShardDdl(
-      { ...this.#options, ...judged, shards, steps: this.#steps, zones: this.#zones, charsets: this.#charsets, replaced: this.#replaced },
+      { ...this.#options, ...judged, shards, steps: this.#steps, zones: this.#zones, charsets: this.#charsets },
       {
         event,
         place,
@@ -370,7 +370,8 @@ export class DdlHandler {
     const [table] = names;
     const runs = way.kind === "rebuilt" || way.kind === "asWritten";
     if (runs && logged.isLetPass()) await refuseOtherExtracts(this.#options, renamesOf(outline, event.schema), event);
-    if (runs && logged.isLetPass() && !this.#steps.isRepeat) await this.#replaced.watch(outline, event.schema, signal);
+    if (runs && logged.isLetPass() && !this.#steps.isRepeat)
+      await warnOfReplacedTables(this.#options, nameChangesOfOutline(outline, event.schema), event.end, signal);
     if (runs && table !== undefined) await refuseViewInTheWay(this.#options, logged, table, signal);
     if (runs && table !== undefined) await refuseRemoteEngine(this.#options, logged, table, signal);
     if (runs && table !== undefined && !this.#steps.isRepeat) await warnOfLeftovers(this.#options, logged, table, signal);

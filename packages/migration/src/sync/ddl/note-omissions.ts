@@ -2,33 +2,22 @@
 import type { StatementOutline } from "@skein/mysql";
 import { removalOf } from "./checks/shared-tables.ts";
 import { wouldPass } from "./core/judge-statement.ts";
-import { exchangesOf, keepsTarget, keyOfPlace, renamesOf } from "./core/rename-evidence.ts";
+import { exchangesOf, keepsTarget, keyOfPlace, type Rename, renamesOf } from "./core/rename-evidence.ts";
 import { concernedNames, type PlaceName } from "./core/written-statement.ts";
 import type { DdlHandlerOptions } from "./ddl-options.ts";
 import type { LoggedDdl } from "./logged-ddl.ts";
 
 /** Call once the statement is done with. `isInstructed`: an operator has skipped or replaced it. */
 export function noteOmissions(options: DdlHandlerOptions, outline: StatementOutline, logged: LoggedDdl, isInstructed: boolean): void {
-  const { omissions, operatorFilter, tables, router, online, isMeantToKeepRows } = options;
+  const { omissions, tables, online, isMeantToKeepRows } = options;
   const all = [...exchangesOf(outline, logged.event.schema), ...renamesOf(outline, logged.event.schema)];
   // At a tool's swap, the target's table keeps its name and its rows.
   const moves = all.filter(({ from, to }) => online?.isToolRename(from.schema, from.name, to.name) !== true);
-  const isDrop = outline.what === "drop table";
-  const isWanted = ({ schema, name }: PlaceName) => tables.isWanted(schema, name);
-  const leavesTask = moves.some(({ to }) => !isWanted(to));
-  const isGivenUp = (table: PlaceName) =>
-    moves.some((move) => keyOfPlace(move.from) === keyOfPlace(table) && !(isWanted(move.to) && keepsTarget(router, move))) &&
-    !moves.some(({ to }) => keyOfPlace(to) === keyOfPlace(table));
-  // Such a statement drops tables without saying so, and their own filters decide on that.
-  const isKeptFromDrop = (table: PlaceName) =>
-    ((leavesTask || table.name === "") && !wouldPass(operatorFilter, table, ["drop table"])) ||
-    (table.name === "" && operatorFilter.dependsOnTable(table.schema, ["drop database", "drop table"]));
-  for (const table of moves.length < all.length ? [] : losingTables(options, outline, logged)) {
-    // A statement may name several tables, each with filters of its own.
-    const isFiltered = () => (isDrop ? logged.unfiltered([table]).length === 0 : !logged.isLetPass()) || isKeptFromDrop(table);
-    if (!isInstructed && !isFiltered()) continue;
+  const losing = moves.length < all.length ? [] : losingTables(options, outline, logged);
+  const givenUp = givenUpNames(options, moves);
+  for (const table of isInstructed ? losing : keptByFilters(options, losing, moves, logged)) {
     omissions.note(table, isInstructed ? "operator" : "filter");
-    if (isDrop || table.name === "" || isGivenUp(table)) omissions.note(table, "dropped");
+    if (outline.what === "drop table" || table.name === "" || givenUp.has(keyOfPlace(table))) omissions.note(table, "dropped");
     for (const name of table.name === "" ? tables.seenIn(table.schema).names : [])
       if (tables.isWanted(table.schema, name)) omissions.note({ schema: table.schema, name }, "dropped");
   }
@@ -37,6 +26,29 @@ export function noteOmissions(options: DdlHandlerOptions, outline: StatementOutl
     for (const cause of omissions.causesOf(from)) if (cause !== "dropped") omissions.note(to, cause);
     if (isMeantToKeepRows(from) && !isMeantToKeepRows(to)) omissions.note(to, "inherited");
   }
+}
+
+/** By `keyOfPlace`: those that no table has after the statement, unless a route gives the new name the same target. */
+function givenUpNames(options: DdlHandlerOptions, moves: readonly Rename[]): Set<string> {
+  const left = moves.filter((move) => !options.tables.isWanted(move.to.schema, move.to.name) || !keepsTarget(options, move));
+  return new Set(left.map(({ from }) => keyOfPlace(from))).difference(new Set(moves.map(({ to }) => keyOfPlace(to))));
+}
+
+function keptByFilters(
+  { tables, operatorFilter }: DdlHandlerOptions,
+  losing: readonly PlaceName[],
+  moves: readonly Rename[],
+  logged: LoggedDdl,
+): readonly PlaceName[] {
+  if (losing.length === 0) return [];
+  // Each table of a DROP has filters of its own.
+  const passed = new Set(logged.outline?.what === "drop table" ? logged.unfiltered(losing) : logged.isLetPass() ? losing : []);
+  const leavesTask = moves.some(({ to }) => !tables.isWanted(to.schema, to.name));
+  // Such a statement drops tables without saying so, and their own filters decide on that.
+  const isKeptFromDrop = (table: PlaceName) =>
+    ((leavesTask || table.name === "") && !wouldPass(operatorFilter, table, ["drop table"])) ||
+    (table.name === "" && operatorFilter.dependsOnTable(table.schema, ["drop database", "drop table"]));
+  return losing.filter((table) => !passed.has(table) || isKeptFromDrop(table));
 }
 
 const droppingAlter = /\b(?:IGNORE\s+TABLE|(?:REORGANIZE|CONVERT)\s+PARTITION)\b/i;

@@ -34,9 +34,9 @@ export async function openRun(unit: UnitParts, options: StartOptions, signal: Ab
   const online = config.onlineDdl ? new OnlineDdl(createOnlineTables(config.shadowTableRules, config.trashTableRules), []) : null;
   if (online !== null) await loadOnline(target, online, signal);
   const beginning = await findBeginning(unit, sides, { options, isAnew }, signal);
-  const temporaryTables = (isAnew ? undefined : stored.global?.temporaryTables) ?? [];
-  store.keep({ overlapEnd: beginning.overlapEnd, setback: order.setback, temporaryTables, mode: config.mode });
-  return { ...sides, ...beginning, options, isAnew, structures, online, temporaryTables };
+  const { temporaryTables = [], formerTables = [] } = (isAnew ? null : stored.global) ?? {};
+  store.keep({ overlapEnd: beginning.overlapEnd, setback: order.setback, temporaryTables, formerTables, mode: config.mode });
+  return { ...sides, ...beginning, options, isAnew, structures, online, temporaryTables, formerTables };
 }
 
 async function openSides({ world, config, worker, link, latest, selection = selectionOf(config) }: UnitParts, signal: AbortSignal) {

@@ -9,6 +9,7 @@ import { selectionOf } from "../../filter/core/table-selection.ts";
 import { openSourceShards } from "../../shard/source-shards.ts";
 import { formerShards, ownTables, readTaskTables } from "../../shard/task-tables.ts";
 import { refuseReplayedAlters } from "../ddl/checks/replayed-alters.ts";
+import { FormerTables } from "../ddl/core/former-tables.ts";
 import { TemporaryTables } from "../ddl/core/temporary-tables.ts";
 import { differInDefaults } from "../ddl/server-defaults.ts";
 import { ComparisonQueue } from "../guards/core/altered-tables.ts";
@@ -149,7 +150,7 @@ function createStatements(
   const ofTask = selectionOf(config).filter;
   const removed = [...run.stored.tables, ...(copy?.tables ?? [])].filter(({ schema, table }) => !ofTask.tableAllowed(schema, table));
   const taskTables = async (asking: AbortSignal) => {
-    const all = await readTaskTables(world, config, subtasks, asking);
+    const all = await readTaskTables(world, config, target, subtasks, asking);
     // Without routes, no two tables of one source meet.
     if (config.routes.length === 0) return all;
     const present = all.filter(({ isOwnSource }) => isOwnSource);
@@ -167,6 +168,7 @@ function createStatements(
       tracker,
       tables,
       temporary: new TemporaryTables(run.temporaryTables),
+      formerTables: new FormerTables(run.formerTables),
       definitions: guards.definitions,
       altered,
       filter,

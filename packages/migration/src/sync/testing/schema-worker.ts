@@ -9,6 +9,7 @@ import { selectionOf } from "../../filter/core/table-selection.ts";
 import { createCheckpointStore } from "../../target/checkpoint-store.ts";
 import type { Target } from "../../target/target.ts";
 import { Operators } from "../core/operators.ts";
+import { FormerTables } from "../ddl/core/former-tables.ts";
 import { TemporaryTables } from "../ddl/core/temporary-tables.ts";
 import { LogOrder } from "../log/core/log-order.ts";
 import { PositionGuard } from "../log/core/position-guard.ts";
@@ -96,6 +97,7 @@ export async function replicate(world: World, config: SubtaskConfig, history: Sc
       history: { since },
       tables,
       temporary: new TemporaryTables([]),
+      formerTables: new FormerTables([]),
       definitions: { mark: () => {}, markSchemas: () => {}, warn: () => {}, standing: () => null },
       altered: null,
       operatorFilter: eventFilter,

@@ -1,3 +1,5 @@
+import { unquoteTable } from "@skein/mysql";
+
 /** A table for which the task has left out a change. */
 export interface Omission {
   /** Its quoted name in the source. An empty name stands for all tables of the schema. */
@@ -10,3 +12,8 @@ export interface Omission {
 }
 
 export const isByFilter = ({ cause }: Omission): boolean => cause === "filter" || cause === "inherited";
+
+/** The tables that the source has dropped or renamed, and the target has kept. */
+export function droppedTables(omissions: readonly Omission[]): { readonly schema: string; readonly name: string }[] {
+  return omissions.flatMap(({ table, cause }) => (cause === "dropped" ? unquoteTable(table) : [])).filter(({ name }) => name !== "");
+}

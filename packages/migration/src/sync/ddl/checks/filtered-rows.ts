@@ -8,11 +8,8 @@ import type { PlaceName } from "../core/written-statement.ts";
 import type { DdlHandlerOptions } from "../ddl-options.ts";
 
 /** Warns if the statement renames or exchanges a table into one with other filters, or replaces a table that has some. */
-export function warnOfFilteredRows(
-  { eventFilter, expressionFilter, tables, definitions, online, omissions, router }: DdlHandlerOptions,
-  outline: StatementOutline,
-  event: QueryEvent,
-): void {
+export function warnOfFilteredRows(options: DdlHandlerOptions, outline: StatementOutline, event: QueryEvent): void {
+  const { eventFilter, expressionFilter, tables, definitions, online, omissions } = options;
   const moves = [...exchangesOf(outline, event.schema), ...renamesOf(outline, event.schema)];
   const ignores = ({ schema, name }: PlaceName, eventType: string) => eventFilter.decide({ schema, table: name, eventType }) === "ignore";
   // The target runs the tool's ALTER instead.
@@ -23,7 +20,7 @@ export function warnOfFilteredRows(
   // A table that was kept from a DROP stops the rename instead, until the operator has moved it.
   const losesKeptRows = (move: Rename) => {
     const causes = omissions.causesOf(move.to);
-    return causes.length > 0 && !causes.includes("dropped") && omissions.causesOf(move.from).length === 0 && !keepsTarget(router, move);
+    return causes.length > 0 && !causes.includes("dropped") && omissions.causesOf(move.from).length === 0 && !keepsTarget(options, move);
   };
   const givenUp = new Set(moves.map(({ from }) => quoteTable(from.schema, from.name)));
   // A table that is rebuilt by hand may have left its name in an earlier statement.

@@ -372,3 +372,18 @@ test.each([
   await expect(catchUp(config), "after a restart").rejects.toThrow(problem);
   expect(await other.sql("SELECT * FROM d.t")).toEqual([{ k: "1", n: "1.2345" }]);
 });
+
+test.each([
+  ["DELETE FROM c", "ON DELETE CASCADE", 1],
+  ["DELETE FROM c", "ON UPDATE SET NULL", 1],
+  ["DELETE FROM c", "", 0],
+  ["DO 0", "ON DELETE CASCADE", 0],
+])("after a filter for %s is removed, a new foreign key %s gives %i warnings", async (logged, action, count) => {
+  const copied =
+    "CREATE TABLE t (k INT PRIMARY KEY); INSERT t VALUES (1); CREATE TABLE c (k INT PRIMARY KEY, t INT); INSERT c VALUES (1, 1)";
+  const config = await prepare(mariadb, other, { copied, logged });
+  await catchUp({ ...config, ...anyTable("delete") });
+  await mariadb.sql(`ALTER TABLE d.c ADD FOREIGN KEY (t) REFERENCES t (k) ${action}`);
+  const details = (await doubtsOf(config)).filter(({ code }) => code === 26131).map(({ detail }) => detail);
+  expect(details).toEqual(Array(count).fill(expect.stringMatching(/`d`.`c` .* new foreign key/)));
+});

@@ -9,6 +9,7 @@ import {
   splitStatement,
   sqlModeNames,
   type TableDefinition,
+  type TrackedChange,
 } from "@skein/mysql";
 import { dmErrors } from "../../../errors.ts";
 import { hasRows } from "../../../live/servers.ts";
@@ -16,6 +17,7 @@ import { setsDefaultCharset, valueLoss } from "../../../shard/core/value-loss.ts
 import { bytesOf } from "../../../target/core/meta-tables.ts";
 import { nullWhenClosed } from "../../../target/target-errors.ts";
 import { excerpt } from "../../core/excerpt.ts";
+import { isCascading } from "../../rows/core/foreign-key-roles.ts";
 import { sessionFacts } from "../core/ddl-session.ts";
 import { wouldPass } from "../core/judge-statement.ts";
 import { convertsValues, effectsOfOtherRows, type RowEffect } from "../core/row-set-effects.ts";
@@ -57,6 +59,24 @@ function roundedDigits({ eventFilter }: DdlHandlerOptions, table: PlaceName, par
   const own = ddlEventTypes(part);
   const isRepeated = wouldPass(eventFilter, table, own) && !wouldPass(eventFilter, table, [...own, decrease]);
   return isRepeated ? [{ effect: "round the digits that they have kept", condition: "TRUE" }] : [];
+}
+
+/** Call after a statement has run in the target. While a filter names a table's rows, the comparison of definitions says the same. */
+export function warnOfNewCascades({ omissions, isFiltered, definitions }: DdlHandlerOptions, changes: readonly TrackedChange[]): void {
+  const cascades = ({ foreignKeys }: TableDefinition) =>
+    new Set(
+      foreignKeys
+        .filter(({ onDelete, onUpdate }) => isCascading([onDelete, onUpdate]))
+        .map(({ name, onDelete, onUpdate }) => JSON.stringify([name, onDelete, onUpdate])),
+    );
+  for (const change of changes) {
+    if (change.kind !== "tableAltered" || cascades(change.table).isSubsetOf(cascades(change.before))) continue;
+    const { schema, name } = change.table;
+    if (omissions.causesOf(change.table).length === 0 || isFiltered(schema, name)) continue;
+    const table = quoteTable(schema, name);
+    const gap = "it may have kept rows, and its new foreign key cascades the changes of their parents";
+    definitions.warn(`${table} ${gap}`, () => dmErrors.filterGap([table, gap]));
+  }
 }
 
 /** Both families have it at this bit. */

@@ -49,6 +49,17 @@ test.each([
   expect(warnings.map(({ detail }) => /replaced by (.*), which/.exec(detail)?.[1])).toEqual(others);
 });
 
+test.each([
+  ["RENAME TABLE t TO o", "CREATE TABLE t LIKE o; INSERT t SELECT * FROM o; DROP TABLE o"],
+  [remade, "INSERT t SELECT * FROM o; DROP TABLE o"],
+  [`${rebuilt}; DROP TABLE t`, "RENAME TABLE n TO t"],
+])("a rebuild is reported also if the task restarts between %s and %s", async (first, second) => {
+  const config = await withNote(first);
+  await catchUp(config);
+  await mariadb.sql(`USE d; ${second}`);
+  expect((await doubtsOf(config)).map(({ code }) => code)).toContain(36210);
+});
+
 test.each(["t", ""])("a rebuild without a column that a filter for table '%s' is to keep is reported", async (tablePattern) => {
   const logged = `CREATE TABLE t (id INT PRIMARY KEY, v INT); INSERT t VALUES (1, 7);
     CREATE TABLE n LIKE t; ALTER TABLE n DROP v; INSERT n SELECT id FROM t; RENAME TABLE t TO o, n TO t; DROP TABLE o`;

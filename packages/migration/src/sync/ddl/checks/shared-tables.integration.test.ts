@@ -579,3 +579,30 @@ test("DROP DATABASE finds the tables of routes with capitals in a target that li
     expect.objectContaining({ code: 36173, detail: expect.stringMatching(/`shop`.`orders`.* rows of any shard/) }),
   );
 });
+
+test.each(["copied", "replicated", "kept"] as const)("a shard that another source has %s and lost still counts", async (how) => {
+  const config = await prepare(source, target, { copied: "CREATE TABLE t (id INT PRIMARY KEY)", logged: "TRUNCATE t" });
+  // The target's server is the other source too.
+  await target.sql("DROP DATABASE IF EXISTS e; CREATE DATABASE e");
+  const [end] = await target.sql("SHOW MASTER STATUS");
+  const other = testSubtask(target, target, {
+    sourceId: "other",
+    routes: [merged],
+    blockAllowList: { ...config.blockAllowList, doDbs: ["e"] },
+    meta: { binlogName: end?.["File"] ?? "", binlogPos: Number(end?.["Position"]), binlogGtid: "" },
+    ...ignoring("u", "drop table"),
+  });
+  await target.sql(`CREATE TABLE e.u (id INT PRIMARY KEY); INSERT e.u VALUES (2); ${how === "kept" ? "DROP TABLE e.u" : "DO 0"}`);
+  if (how === "copied") await copyWith({ ...other, mode: "full" });
+  else {
+    const running = start(other);
+    onTestFinished(running.kill);
+    await expect.poll(() => target.sql("SELECT id FROM d.t")).toEqual([{ id: "2" }]);
+    const records = how === "kept" ? "task_omission WHERE cause = 'dropped'" : "task_syncer_checkpoint WHERE cp_table = 'u'";
+    await expect.poll(() => target.sql(`SELECT id FROM dm_meta.${records}`)).toEqual([{ id: "other" }]);
+    await running.kill();
+  }
+  await target.sql("DROP TABLE IF EXISTS e.u");
+  expect(await start(config, "w1", world, null, async () => [config, other]).ended).toMatchObject({ error: { code: 36140 } });
+  expect(await target.sql("SELECT id FROM d.t")).toEqual([{ id: "2" }]);
+});

@@ -4,6 +4,7 @@
  */
 import { type QueryEvent, type StatementOutline, schemaOfName } from "@skein/mysql";
 import type { Router } from "../../../filter/core/router.ts";
+import { tableName } from "../../../shard/core/group.ts";
 import { keyOf } from "../../rows/core/table-key.ts";
 import type { PlaceName } from "./written-statement.ts";
 
@@ -27,9 +28,12 @@ export function renamesOf(outline: StatementOutline, defaultSchema: string): rea
 }
 
 /** Whether a route leads both names to one table, which the target then does not rename. */
-export function keepsTarget(router: Pick<Router, "route">, { from, to }: Rename): boolean {
-  const [was, is] = [router.route(from.schema, from.name), router.route(to.schema, to.name)];
-  return was.schema === is.schema && was.table === is.table;
+export function keepsTarget(
+  { router, foldName }: { readonly router: Pick<Router, "route">; readonly foldName: (name: string) => string },
+  { from, to }: Rename,
+): boolean {
+  const targetOf = ({ schema, name }: PlaceName) => foldName(tableName(router.route(schema, name)));
+  return targetOf(from) === targetOf(to);
 }
 
 /** Both directions of a statement that moves rows between a partition and a table. */

@@ -1,5 +1,13 @@
 /** What an ALTER does to a row only because of the table's other rows. */
-import { type AlterChange, type DdlStatement, findColumn, type QueryEvent, quoteIdentifier, type TableDefinition } from "@skein/mysql";
+import {
+  type AlterChange,
+  type ColumnDefinition,
+  type DdlStatement,
+  findColumn,
+  type QueryEvent,
+  quoteIdentifier,
+  type TableDefinition,
+} from "@skein/mysql";
 import { addsRule } from "../../online/core/tool-difference.ts";
 
 export interface RowEffect {
@@ -41,32 +49,34 @@ export const setsRowlessEngine = (change: AlterChange): boolean =>
   change.kind === "options" &&
   change.options.some(({ name, value }) => name === "ENGINE" && /^(?:blackhole|federated|merge|mrg_myisam)$/i.test(value));
 
+/** The column of the table that the clause gives a new definition. */
+function redefined(change: AlterChange, { columns }: TableDefinition): ColumnDefinition | undefined {
+  if (change.kind === "changeColumn") return findColumn(columns, change.from);
+  return change.kind === "modifyColumn" ? findColumn(columns, change.column.name) : undefined;
+}
+
 function numberedRows(change: AlterChange, before: TableDefinition): string | null {
   if (!("column" in change) || change.column.autoIncrement !== true) return null;
-  const old = findColumn(before.columns, change.kind === "changeColumn" ? change.from : change.column.name);
-  if (old === undefined || change.kind === "addColumn") return "TRUE";
+  const old = redefined(change, before);
+  if (old === undefined) return "TRUE";
   return old.autoIncrement ? null : `COALESCE(${quoteIdentifier(old.name)}, 0) = 0`;
 }
 
-function becomesGenerated(change: AlterChange, { columns }: TableDefinition): boolean {
-  if ((change.kind !== "modifyColumn" && change.kind !== "changeColumn") || change.column.generated === undefined) return false;
-  const old = findColumn(columns, change.kind === "changeColumn" ? change.from : change.column.name);
-  return old !== undefined && old.generated === undefined;
+function becomesGenerated(change: AlterChange, before: TableDefinition): boolean {
+  const old = redefined(change, before);
+  return "column" in change && change.column.generated !== undefined && old !== undefined && old.generated === undefined;
 }
 
 /** The nullable columns that the clause turns into a TIMESTAMP NOT NULL. Even a strict ALTER may then replace their NULLs. */
-function requiredTimestamps(change: AlterChange, { columns }: TableDefinition, session: Session): string[] {
-  const nullable = (name: string) => columns.filter((column) => column.nullable && column === findColumn(columns, name));
+function requiredTimestamps(change: AlterChange, before: TableDefinition, session: Session): string[] {
   if (change.kind === "addIndex" && change.index.kind === "primary")
     return change.index.parts
-      .flatMap(({ column }) => nullable(column ?? ""))
-      .flatMap(({ name, type }) => (type.name === "timestamp" ? name : []));
-  if (change.kind !== "modifyColumn" && change.kind !== "changeColumn") return [];
-  const { column } = change;
-  const isNullable = column.nullable ?? session.explicitDefaultsForTimestamp !== false;
-  const isRequired = !isNullable || column.keys?.includes("primary") === true;
-  if (column.type.name !== "timestamp" || !isRequired) return [];
-  return nullable(change.kind === "changeColumn" ? change.from : column.name).map(({ name }) => name);
+      .flatMap(({ column }) => findColumn(before.columns, column ?? "") ?? [])
+      .flatMap(({ name, type, nullable }) => (nullable && type.name === "timestamp" ? name : []));
+  const old = redefined(change, before);
+  if (!("column" in change) || change.column.type.name !== "timestamp" || old?.nullable !== true) return [];
+  const { nullable = session.explicitDefaultsForTimestamp !== false, keys = [] } = change.column;
+  return !nullable || keys.includes("primary") ? [old.name] : [];
 }
 
 export const convertsValues = ({ kind }: AlterChange): boolean =>

@@ -47,9 +47,11 @@ import { withNullDocuments, withOptionalIndexes } from "../core/alter-for-mariad
 import { withoutSkippedChanges } from "../core/conditional-changes.ts";
 import { type SessionDefaults, sessionFacts } from "../core/ddl-session.ts";
 import { withFinalColumns } from "../core/final-columns.ts";
+import { nameChangesOf } from "../core/former-tables.ts";
 import { parentsWithoutColumns } from "../core/implied-parents.ts";
 import { filterClauses, isIgnored, judgeStatement } from "../core/judge-statement.ts";
 import { parseAsServer } from "../core/logged-statement.ts";
+import { keepsTarget } from "../core/rename-evidence.ts";
 import { renamesAndChanges, withRenamesFirst } from "../core/renames-first.ts";
 import type { PlaceName } from "../core/written-statement.ts";
 import { type DdlHandlerOptions, type DdlOutcome, merge, nothingDone } from "../ddl-options.ts";
@@ -231,7 +233,7 @@ export class RebuiltDdl {
 
   /** `whole`: what the source ran, if a filter has taken clauses out of `statement`. */
   async #real(statement: DdlStatement, event: QueryEvent, signal: AbortSignal, whole?: DdlStatement): Promise<DdlOutcome> {
-    const { tables, tracker, filter, router, log, target, flavor, foldName } = this.#options;
+    const { tables, tracker, filter, router, log, target, flavor } = this.#options;
     const names = statementTables(statement).map(({ schema, name }) => ({ schema: schema ?? event.schema, name }));
     const database = statementSchema(statement);
     if (database !== undefined && (isSystemSchema(database) || !filter.schemaAllowed(database))) return nothingDone;
@@ -300,7 +302,7 @@ export class RebuiltDdl {
     const isFiltered = isIgnored(judgeStatement(this.#options, statement, event, before));
     // The tracker follows a rename within a route, and the target needs none.
     const isRenamedInPlace =
-      rename !== undefined && new Set(names.map(({ schema, name }) => foldName(tableName(router.route(schema, name))))).size === 1;
+      rename !== undefined && nameChangesOf(statement, event.schema).renames.every((each) => keepsTarget(this.#options, each));
     const { passing, withheld } = isFiltered ? filterClauses(this.#options, statement, event, before) : { passing: null, withheld: null };
     if (withheld !== null && !isRenamedInPlace) await warnOfReusedNames(this.#options, withheld, event, signal);
     if (withheld !== null) await warnOfKeptPartitions(this.#options, withheld, event, signal);
