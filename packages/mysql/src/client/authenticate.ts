@@ -34,6 +34,7 @@ interface Internals {
   on(event: "connect", run: (handshake: { readonly serverVersion?: string; readonly connectionId?: number }) => void): void;
   on(event: "error", run: (error: MysqlTwoError) => void): void;
   removeAllListeners(): void;
+  write: (bytes: Buffer) => void;
 }
 
 interface MysqlTwoError extends Error {
@@ -94,9 +95,14 @@ export async function authenticate(world: World, endpoint: MysqlEndpoint, signal
       );
       onAbort = () => reject(signal?.reason);
       signal?.addEventListener("abort", onAbort, { once: true });
-      connection = createConnection(options) as unknown as Internals;
-      connection.on("connect", resolve);
-      connection.on("error", reject);
+      const own = createConnection(options) as unknown as Internals;
+      connection = own;
+      own.on("connect", (greeting) => {
+        // In the same turn, mysql2 would send a query of its own to a server whose default charset is GBK, Shift JIS or their like.
+        own.write = () => {};
+        resolve(greeting);
+      });
+      own.on("error", reject);
     });
     const { stream } = connection as unknown as Internals;
     detach(connection as unknown as Internals, stream, socket);

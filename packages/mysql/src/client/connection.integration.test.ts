@@ -230,3 +230,13 @@ test("TLS checks who signed the server's certificate and for whom", async () => 
   await expect(openConnection(world, { ...endpoint, tls: { ca } }, { mode: "text" })).rejects.toThrow(/does not match/);
   await expect(openConnection(world, { ...endpoint, tls: {} }, { mode: "text" })).rejects.toThrow(/self-signed/);
 });
+
+test.each(
+  families.flatMap(([family, start]) =>
+    (family === "mariadb" ? ["gbk", "sjis", "cp932", "big5"] : ["gb18030"]).map((charset) => ({ family, start, charset })),
+  ),
+)("a $family whose default charset is $charset takes connections", async ({ start, charset }) => {
+  await using server = await start({ settings: { "character-set-server": charset } });
+  await using connection = await openConnection(world, adminLogin(server), { mode: "text" });
+  expect((await connection.query(`SELECT @@character_set_server, ${quoteText("表\\")}`)).rows).toEqual([[charset, "表\\"]]);
+});
