@@ -129,7 +129,7 @@ describe.each([
   test("so do routes, filters and exclusions that match nothing, except wildcards that exclude", async () => {
     const ignoreTables = ["ord", "odr", "tmp_*"].map((table) => ({ schema: "shop_2", table }));
     const blockAllowList = { ...only("shop_2"), ignoreDbs: ["mysql", "shop, crm", "old_*"], ignoreTables };
-    const filters = ["shopp", ""].map((schemaPattern) => ({
+    const filters = ["shopp", "", "shop_1"].map((schemaPattern) => ({
       schemaPattern,
       tablePattern: "",
       events: ["delete"],
@@ -142,6 +142,7 @@ describe.each([
       'ignore-tables: "shop_2.odr" matches no table',
       expect.stringMatching(/^routes: .*odr\*" matches no table/),
       'filters: "shopp" matches no database',
+      'filters: "shop_1" matches no database',
     ]);
   });
 

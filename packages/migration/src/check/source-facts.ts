@@ -100,6 +100,7 @@ async function withoutDropped(tables: SourceTable[], connection: Connection, sig
 /** Describes the entries of lists, the routes and the filters that select nothing that the account can see. */
 export async function unmatchedEntries({ subtask, connection, tables }: Source, signal: AbortSignal): Promise<string[]> {
   const { rows } = await connection.query("SELECT SCHEMA_NAME FROM information_schema.SCHEMATA", signal);
+  const { filter } = selectionOf(subtask);
   const { ignoreDbs, ignoreTables } = subtask.blockAllowList;
   // A wildcard that excludes may be meant for names to come.
   const ignored = [
@@ -123,6 +124,9 @@ export async function unmatchedEntries({ subtask, connection, tables }: Source, 
     ...rules.flatMap(({ key, schema, table }) => {
       const [schemas, names] = [compilePattern(schema, subtask.caseSensitive), compilePattern(table, subtask.caseSensitive)];
       if (!rows.some(([name]) => schemas.matches(name ?? ""))) return `${key}: "${schema}" matches no database`;
+      // Rules name the source's tables, and a server may also have a database with the name that they get in the target.
+      if (key === "filters" && !rows.some(([name]) => schemas.matches(name ?? "") && filter.schemaAllowed(name ?? "")))
+        return `${key}: "${schema}" matches no database that the task migrates`;
       const isMatched = table === "" || table === "*" || all.some(([of, name]) => schemas.matches(of ?? "") && names.matches(name ?? ""));
       return isMatched ? [] : `${key}: "${schema}.${table}" matches no table`;
     }),

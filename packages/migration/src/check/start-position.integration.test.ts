@@ -60,3 +60,25 @@ test("a start inside a transaction is warned of, and one inside an event is refu
   expect(found).toEqual({ within: ["fail"], Gtid: [], Annotate_rows: ["warn"], Table_map: ["warn"], Write_rows_v1: ["fail"], Xid: [] });
   expect(await severitiesAt((await currentPosition(connection)).offset)).toEqual([]);
 });
+
+test.each([
+  ["MariaDB", startMariadb],
+  ["MySQL", startMysql],
+])("in %s, a start is warned of if the half of `meta` that is ignored comes earlier", async (_, startServer) => {
+  await using server = await startServer(world, { gtid: true });
+  await using connection = await open(world, testSubtask(server, server).from, "upstream", never);
+  const after = async (sql: string) => {
+    await server.sql(sql);
+    return await endOfLog(connection, never);
+  };
+  const [early, late] = [await after("CREATE DATABASE a"), await after("CREATE DATABASE b")];
+  const warnings = async (enableGtid: boolean, { file, offset }: typeof early, { gtidSet }: typeof early) => {
+    const source = await readSource(testSubtask(server, server, { enableGtid }), connection, never);
+    const meta = { binlogName: file, binlogPos: offset, binlogGtid: gtidSet?.toString() ?? "" };
+    return (await positionProblems(world, source, { meta, startTime: "" }, never)).map(({ short_error }) => short_error.split(",")[0]);
+  };
+  expect(await warnings(true, early, late)).toEqual(["binlog-gtid is later than binlog-pos"]);
+  expect(await warnings(false, late, early)).toEqual(["binlog-pos is later than binlog-gtid"]);
+  expect([await warnings(true, late, early), await warnings(false, early, late), await warnings(true, late, late)].flat()).toEqual([]);
+  expect(await warnings(true, { ...early, file: "gone.000001" }, late)).toEqual([]);
+});

@@ -125,6 +125,9 @@ export function taskWarnings(shape: TaskShape): string[] {
     warnings.push(
       `no instance names \`block-allow-list\` ${idle.join(", ")}, and ${whole.join(", ")} has none: all its tables are migrated`,
     );
+  for (const { "source-id": source, "block-allow-list": list, "black-white-list": old } of shape["mysql-instances"])
+    if (list !== "" && old !== "" && old !== list)
+      warnings.push(`${source} names \`block-allow-list\` ${list}, so its \`black-white-list\` ${old} is ignored; make one list of both`);
   for (const [name, rule] of Object.entries(shape.filters)) {
     const { events, sqlPatterns } = filterKeys.read(rule, `filters.${name}`);
     if (events.length + sqlPatterns.length === 0)

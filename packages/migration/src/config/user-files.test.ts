@@ -67,6 +67,14 @@ describe("task.yaml", () => {
     expect(parseTask(task(lists, ", block-allow-list: shop")).warnings).toEqual([]);
   });
 
+  test("a list under the old key is reported if another takes its place", () => {
+    const lists = "block-allow-list: {shop: {do-dbs: [shop]}}\nblack-white-list: {old: {do-dbs: [b]}}";
+    expect(parseTask(task(lists, ", block-allow-list: shop, black-white-list: old")).warnings).toEqual([
+      "s-1 names `block-allow-list` shop, so its `black-white-list` old is ignored; make one list of both",
+    ]);
+    expect(parseTask(task(lists, ", black-white-list: old")).warnings).toEqual([]);
+  });
+
   test("a filter that names no events is reported", () => {
     const warningsOf = (keys: string) =>
       parseTask(task(`filters: {f: {schema-pattern: shop, action: Ignore${keys}}}`, ", filter-rules: [f]")).warnings;

@@ -37,8 +37,9 @@ export const liveErrors = {
   ),
   addedTableLost: syncUnit(
     38156,
-    (table: string) => `the added table ${table} was dropped in the target before it caught up`,
-    "Please remove it from the task with `update-task`, then add it again.",
+    (table: string) =>
+      `the added table ${table} was dropped in the target before it caught up, or \`extra-args\` has left it out of the copy`,
+    "Please remove it from the task with `update-task`, then add it again with settings that copy it.",
   ),
   sourceUnfit: master(
     38157,

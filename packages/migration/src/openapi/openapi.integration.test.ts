@@ -342,6 +342,8 @@ describe("a master's HTTP", () => {
     expect(await send("PUT", "/tasks/twin", { name: "twin" })).toContain("source oa-2 stays in the task");
 
     const shown = (await api("GET", "/tasks/oat?with_status=true")).body;
+    const withIdle = { ...(shown as object), binlog_filter_rule: { idle: { ignore_event: ["delete"] } } };
+    expect((await api("PUT", "/tasks/oat", { task: withIdle })).text).toContain("filter idle has no effect");
     expect((await api("PUT", "/tasks/oat", { task: shown })).body).toMatchObject({ check_result: expect.not.stringContaining("unknown") });
     expect((await api("POST", "/tasks/oat/start", {})).text, "the first start checks again").toContain("code=26120");
     await api("POST", "/tasks/oat/stop", {});

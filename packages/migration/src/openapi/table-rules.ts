@@ -78,6 +78,14 @@ export function checkRuleSources(task: ApiTask, former: ApiTask["source_config"]
     ]);
 }
 
+/** Warnings for the filters that apply to no table, since no rule names them. */
+export function idleFilters({ binlog_filter_rule = {}, table_migrate_rule }: ApiTask): string[] {
+  const named = new Set(table_migrate_rule.flatMap((rule) => rule.binlog_filter_rule ?? []));
+  return Object.keys(binlog_filter_rule)
+    .filter((name) => !named.has(name))
+    .map((name) => `filter ${name} has no effect, since no \`table_migrate_rule\` names it in its \`binlog_filter_rule\``);
+}
+
 /** Takes over the rules of one source where they differ from those that were shown. Changes `shape`, which is the caller's own. */
 export function changeRules(shape: TaskShape, instance: InstanceShape, task: ApiTask, isNew: boolean): InstanceShape {
   const source = instance["source-id"];

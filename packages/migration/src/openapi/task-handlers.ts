@@ -8,6 +8,7 @@ import { type ApiContext, type ApiHandler, type ApiRequest, ask, list, param, te
 import { dropMeta, takeDeletedCheckpoints } from "./deleted-tasks.ts";
 import { disabledSources } from "./source-handlers.ts";
 import { knownTask, taskYamls } from "./stored-tasks.ts";
+import { idleFilters } from "./table-rules.ts";
 import { shownTask, taskFromYaml, taskYaml } from "./task-conversion.ts";
 import { apiStatus, subtasks } from "./task-status.ts";
 
@@ -32,7 +33,7 @@ export const taskHandlers: Readonly<Record<string, ApiHandler>> = {
     if (task === undefined) throw dmErrors.openapiCommon(["the request has no `task`"]);
     const answer = await ask(context, "StartTask", { task: taskYaml(task), createOnly: true }, request.signal);
     const gaps = await takeDeletedCheckpoints(context, task);
-    return { check_result: checkResult(request, textField(answer, "checkResult"), ...gaps), task: shownTask(task) };
+    return { check_result: checkResult(request, textField(answer, "checkResult"), ...gaps, ...idleFilters(task)), task: shownTask(task) };
   },
   getTasks: async ({ query, signal }, context) => {
     const shown: object[] = [];
@@ -64,7 +65,7 @@ export const taskHandlers: Readonly<Record<string, ApiHandler>> = {
     const answer = await ask(context, "UpdateTask", { task: changed }, request.signal);
     const { security = null } = taskFromYaml(changed).target_config;
     return {
-      check_result: checkResult(request, textField(answer, "checkResult"), ...notes),
+      check_result: checkResult(request, textField(answer, "checkResult"), ...notes, ...idleFilters(task)),
       task: shownTask({ ...task, target_config: { ...task.target_config, security } }),
     };
   },

@@ -145,6 +145,9 @@ describe("structures", () => {
     expect(targetProblems(plain, plain, target, ["c"])[0]?.short_error).toContain("lacks the extracted column `c`");
     const wide = table("CREATE TABLE t (id int NOT NULL, v varchar(10), c int, PRIMARY KEY (id, c)) DEFAULT CHARSET=utf8mb4");
     expect(targetProblems(plain, wide, target, ["c"])[0]?.short_error).toContain("not a string");
+    expect(targetProblems(plain, plain, target, ["V"])).toMatchObject([
+      { severity: "fail", short_error: expect.stringMatching(/`V` of its own/) },
+    ]);
   });
 
   test("tables that are merged must be alike, or joinable", () => {

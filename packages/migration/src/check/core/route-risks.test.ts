@@ -33,3 +33,13 @@ test.each([
   const rule = { ...to("s", "s"), tablePattern: "t_*", extractTable: { regexp, column: "origin" } };
   expect(risks([rule], name).join("\n")).toMatch(expected);
 });
+
+test.each([
+  ["~^(shop)$", "$1_new", 1],
+  ["~^(shop)$", String.raw`new_\1`, 1],
+  ["shop*", "new_*", 1],
+  ["shop", "$1_new", 0],
+  ["~^(shop)$", "new$", 0],
+])("a route from %s to %s gives %i warnings of a name that is taken literally", (pattern, target, count) => {
+  expect(risks([to(pattern, target)], "shop.t")).toEqual(Array(count).fill(expect.stringContaining(`"${target}" is taken literally`)));
+});

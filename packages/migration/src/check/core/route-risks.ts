@@ -12,6 +12,7 @@ export function routeRisks(scope: Pick<Scope, "routes" | "caseSensitive" | "sour
   const byRule = Map.groupBy(tables, ({ schema, table }) => router.ruleOf(schema, table));
   return scope.routes.flatMap((rule) => [
     ...overruled(rule, byRule, scope.caseSensitive),
+    ...groupReferences(rule),
     ...extractionRisks(rule, byRule.get(rule) ?? [], scope.sourceId),
   ]);
 }
@@ -27,6 +28,16 @@ function overruled(rule: RouteRule, byRule: ReadonlyMap<RouteRule | null, Tables
     if (taken === undefined || isException) return [];
     return `routes: "${earlier.schemaPattern}" and "${rule.schemaPattern}" both match ${taken.schema}, which goes to ${earlier.targetSchema}; the first in route-rules applies, so put exceptions first`;
   });
+}
+
+function groupReferences({ schemaPattern, tablePattern, targetSchema, targetTable }: RouteRule): string[] {
+  if (![schemaPattern, tablePattern].some((pattern) => /^~.*\(|\*/.test(pattern))) return [];
+  return [targetSchema, targetTable]
+    .filter((name) => /[$\\]\{?\d|\*/.test(name))
+    .map(
+      (name) =>
+        `routes: the target "${name}" is taken literally, since nothing of the pattern can be put into it; write one route per name`,
+    );
 }
 
 function extractionRisks(rule: RouteRule, tables: Tables, sourceId: string): string[] {

@@ -150,7 +150,12 @@ export function targetProblems(
   }
   for (const wanted of extracted) {
     const column = byName.get(wanted.toLowerCase());
-    if (column === undefined) {
+    if (source.columns.some((each) => each.name.toLowerCase() === wanted.toLowerCase())) {
+      problems.push({
+        severity: "fail",
+        short_error: `${quoted(source)} has a column \`${wanted}\` of its own; give the extracted one another name`,
+      });
+    } else if (column === undefined) {
       problems.push({ severity: "fail", short_error: `table ${name} lacks the extracted column \`${wanted}\`` });
     } else if (!isTextType(column.type.name)) {
       problems.push({
