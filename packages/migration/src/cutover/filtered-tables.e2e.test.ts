@@ -62,3 +62,13 @@ test("rows that an ignored TRUNCATE has kept survive a repair, and pass a cutove
   expect(await repair(" --all-rows --delete-extra")).toContain("Wrote");
   expect(await dmctl("cutover t --dry-run")).toContain("Verdict: ready");
 });
+
+test("a table whose extra rows a cutover has accepted does not keep it from returning", async () => {
+  await using migration = await startMigration();
+  const { source, dmctl, updateTask } = migration;
+  expect(await updateTask((task) => withFilter(task).replace("[insert]", "[truncate table]"))).toMatchObject({ result: true });
+  await source.sql("TRUNCATE shop.log");
+  expect(await dmctl("cutover t --allow-extra", "true")).toContain("Verdict: equal");
+  expect(await dmctl("cutover t --back --allow-skipped", "true")).toMatch(/`log` is not compared.*Verdict: equal/s);
+  expect(await source.sql("SELECT * FROM shop.log")).toEqual([]);
+});

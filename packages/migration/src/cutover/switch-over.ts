@@ -127,7 +127,7 @@ async function stopWrites(run: RunContext, proof: Proof, hasWayBack: boolean, si
   // Before the way back takes its position, so that it does not replicate these statements.
   await raiseCounters(run, live.pairings, signal);
   await dropCachedNumbers(run.servers, live.pairings, signal);
-  const wayBack = hasWayBack ? await prepareWayBack(run, live.pairings, signal) : null;
+  const wayBack = hasWayBack ? await prepareWayBack(run, live, signal) : null;
   const equalAt = await Promise.all(live.marks.map((_, at) => logEnd(run.servers.at(at), signal)));
   const { tables } = await live.changesSince(live.marks, signal);
   if (tables.length > 0) throw dmErrors.stillWritten([tables.join(", ")]);

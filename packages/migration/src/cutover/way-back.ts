@@ -8,6 +8,7 @@ import { checkRowImages } from "../check/row-image-check.ts";
 import { listTables, type Pairing, readTable } from "../compare/catalog.ts";
 import { logEnd, whyLogIncomplete } from "../compare/change-log.ts";
 import { nameOf } from "../compare/core/compared-table.ts";
+import type { LiveComparison } from "../compare/live-comparison.ts";
 import type { Server } from "../compare/servers.ts";
 import { parseSource } from "../config/source-yaml.ts";
 import { sourceFromToml, sourceToToml, subtaskFromToml, subtaskToToml } from "../config/stored.ts";
@@ -121,7 +122,7 @@ export async function removeUnusedBackSource({ leader, request }: RunContext): P
 }
 
 /** The subtask to store. Call it while the old side is read-only and nothing writes to the new one. */
-export async function prepareWayBack(run: RunContext, pairings: readonly Pairing[], signal: AbortSignal): Promise<string> {
+export async function prepareWayBack(run: RunContext, { pairings, tables }: LiveComparison, signal: AbortSignal): Promise<string> {
   const { servers, request } = run;
   const forward = storedForward(run);
   try {
@@ -137,6 +138,7 @@ export async function prepareWayBack(run: RunContext, pairings: readonly Pairing
         inTarget: await listTables(servers.target, signal),
         inSource: await listTables(servers.at(0), signal, { withViews: true }),
         databases: await migratedDatabases(run, forward, nameFolding(now), signal),
+        withExtraRows: new Set(pairings.flatMap(({ id }) => (tables.get(id)?.ledger.allowsExtraRows === true ? id : []))),
         ignoresCase: { old: old.lowerCaseTableNames !== 0, now: now.lowerCaseTableNames !== 0 },
       });
   await setStructuresAside(servers, config, pairings, nameFolding(now), signal);

@@ -6,7 +6,7 @@ import { selectionOf } from "../../filter/core/table-selection.ts";
 import { formerCollations, leftOutOnReturn, reverseSubtask, type Sides } from "./reverse-task.ts";
 
 function wayBack(pairings: readonly Pairing[], sides: Partial<Sides>) {
-  const empty = { inTarget: [], inSource: [], databases: [], ignoresCase: { old: false, now: false } };
+  const empty = { inTarget: [], inSource: [], databases: [], withExtraRows: new Set<string>(), ignoresCase: { old: false, now: false } };
   return selectionOf(reverseSubtask({ name: "t" } as SubtaskConfig, pairings, { ...empty, ...sides }));
 }
 

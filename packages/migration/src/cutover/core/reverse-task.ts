@@ -31,13 +31,15 @@ export interface Sides {
   readonly inSource: readonly TablePlace[];
   /** The migrated ones that both have, by their names on the new side and on the old one. */
   readonly databases: readonly SchemaPair[];
+  /** The ids of the tables in which the cutover has accepted rows that only the new side has. */
+  readonly withExtraRows: ReadonlySet<string>;
   /** The new side may then list and log a name in another case than the old side's, and the old one takes any spelling for its table. */
   readonly ignoresCase: { readonly old: boolean; readonly now: boolean };
 }
 
 /** Covers the migrated tables, and those that will be created next to them under names that neither side has yet. */
 export function reverseSubtask(forward: SubtaskConfig, catalog: readonly Pairing[], sides: Sides): SubtaskConfig {
-  const { inTarget, inSource, databases, ignoresCase } = sides;
+  const { inTarget, inSource, databases, withExtraRows, ignoresCase } = sides;
   const fold = (name: string) => (ignoresCase.now ? lowerName(name) : name);
   const onNewSide = new Set(inTarget.map((table) => fold(nameOf(table))));
   // Such as a sequence, which MySQL does not get.
@@ -79,7 +81,7 @@ export function reverseSubtask(forward: SubtaskConfig, catalog: readonly Pairing
     from: { ...forward.to, session: {} },
     to: { ...forward.from, session: {} },
     expressionFilters: [],
-    filteredTables: pairings.flatMap(({ id, isSkipped }) => (isSkipped ? id : [])),
+    filteredTables: pairings.flatMap(({ id, isSkipped }) => (isSkipped || withExtraRows.has(id) ? id : [])),
     formerCollations: formerCollations(
       pairings.flatMap(({ table }) => table?.sources.map(({ definition }) => [definition, table.target.definition] as const) ?? []),
     ),
