@@ -456,6 +456,13 @@ export const unitErrors = {
     "Please fill the columns again. The former table has their values until the source drops it; a filter for `drop table` keeps it if it covers the name that it has by then.",
     { level: "medium" },
   ),
+  droppedKeptValues: syncUnit(
+    36211,
+    (table: string, column: string) =>
+      `${table} has lost its column ${column}, also in the rows that the target may have kept, which no update of the source has reached`,
+    "No action is needed if those values are obsolete. Otherwise please restore them from a backup. A filter for `drop column` keeps such a column, or with `action: Error` stops the task first.",
+    { level: "medium" },
+  ),
   valueChanged: syncUnit(
     36104,
     (column: string, value: string, table: string) => `column ${column} of the target would change the value ${value} of ${table}`,

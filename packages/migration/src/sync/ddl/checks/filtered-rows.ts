@@ -9,7 +9,7 @@ import type { DdlHandlerOptions } from "../ddl-options.ts";
 
 /** Warns if the statement renames or exchanges a table into one with other filters, or replaces a table that has some. */
 export function warnOfFilteredRows(options: DdlHandlerOptions, outline: StatementOutline, event: QueryEvent): void {
-  const { eventFilter, expressionFilter, tables, definitions, online, omissions } = options;
+  const { eventFilter, expressionFilter, tables, definitions, online, omissions, isFiltered } = options;
   const moves = [...exchangesOf(outline, event.schema), ...renamesOf(outline, event.schema)];
   const ignores = ({ schema, name }: PlaceName, eventType: string) => eventFilter.decide({ schema, table: name, eventType }) === "ignore";
   // The target runs the tool's ALTER instead.
@@ -39,6 +39,9 @@ export function warnOfFilteredRows(options: DdlHandlerOptions, outline: Statemen
     // Nobody expects particular rows in a table that the task does not fill.
     else if (eventFilter.ignoresAllRows(to.schema, to.name)) continue;
     else if (losesFilter(to, from) || (wasInUse(to) && rowEvents.some((type) => ignores(to, type))))
+      definitions.warn(names.join(), () => dmErrors.rowsInDoubt([names[0], reason]));
+    // `where` has limited only the copy.
+    else if (tables.wasCopiedBefore(to.schema, to.name, event.end) && isFiltered(to.schema, to.name) && !keepsTarget(options, { from, to }))
       definitions.warn(names.join(), () => dmErrors.rowsInDoubt([names[0], reason]));
     else if (losesKeptRows({ from, to }))
       definitions.warn(names.join(), () => dmErrors.rowsInDoubt([names[0], `it was replaced by ${names[1]}, which lacks its kept rows`]));

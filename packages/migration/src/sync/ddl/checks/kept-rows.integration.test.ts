@@ -1,8 +1,11 @@
 /** Rows that a filter, a skip or a change of the task has left in the target and not in the source. */
-import { expect, test } from "vitest";
-import { catchUp, doubtsOf, prepare, skipNext } from "../../testing/history.ts";
+import { openConnection } from "@skein/mysql";
+import { expect, onTestFinished, test } from "vitest";
+import { loadCopyState } from "../../../copy/copy-store.ts";
+import { endpointOf } from "../../../endpoint.ts";
+import { catchUp, copyWith, doubtsOf, prepare, skipNext } from "../../testing/history.ts";
 import { mariadb, mysql, other, useLeanServers } from "../../testing/lean-servers.ts";
-import { comparedWarnings, start } from "../../testing/running-unit.ts";
+import { comparedWarnings, never, start, synced, world } from "../../testing/running-unit.ts";
 
 useLeanServers("mariadb", "other", "mysql");
 
@@ -386,4 +389,35 @@ test.each([
   await mariadb.sql(`ALTER TABLE d.c ADD FOREIGN KEY (t) REFERENCES t (k) ${action}`);
   const details = (await doubtsOf(config)).filter(({ code }) => code === 26131).map(({ detail }) => detail);
   expect(details).toEqual(Array(count).fill(expect.stringMatching(/`d`.`c` .* new foreign key/)));
+});
+
+test.each([
+  ["DELETE FROM t; ALTER TABLE t ADD n TEXT; UPDATE t SET n = s; ALTER TABLE t DROP s", anyTable("delete"), ["t"]],
+  ["DELETE FROM t; ALTER TABLE c DROP s, ADD s INT", anyTable("delete"), ["c"]],
+  ["TRUNCATE p; ALTER TABLE p DROP s", anyTable("truncate table"), ["p"]],
+  ["DELETE FROM t; ALTER TABLE p DROP s", anyTable("delete"), []],
+  ["DELETE FROM t; ALTER TABLE t DROP s", anyTable("delete", "drop column"), []],
+  ["DELETE FROM t; ALTER TABLE t ADD n INT; ALTER TABLE t DROP n", anyTable("delete"), []],
+  [
+    "INSERT t VALUES (2, 'b'); ALTER TABLE t DROP s",
+    { expressionFilters: [{ ...deleteRule, insertValueExpr: "k = 2", deleteValueExpr: "" }] },
+    [],
+  ],
+])("%s is reported if it takes the values of kept rows (case %#)", async (logged, filters, tables) => {
+  const warnings = await doubtsOf({ ...(await prepare(mariadb, other, { copied: family, logged })), ...filters });
+  const lost = warnings.filter(({ code }) => code === 36211).map(({ detail }) => detail.split(",")[0]);
+  expect(lost).toEqual(tables.map((table) => `\`d\`.\`${table}\` has lost its column \`s\``));
+});
+
+test("a rebuild that brings in the rows which `where` has left out is reported", async () => {
+  const usual = await prepare(mariadb, other, { copied: "", logged: "CREATE TABLE t (k INT PRIMARY KEY); INSERT t VALUES (1), (2)" });
+  await other.sql("DROP DATABASE dm_meta");
+  const config = { ...usual, mode: "all" as const, meta: null, dumper: { ...usual.dumper, where: "k > 1" } };
+  await copyWith(config);
+  await mariadb.sql("USE d; CREATE TABLE n LIKE t; INSERT n SELECT * FROM t; RENAME TABLE t TO o, n TO t");
+  await using reader = await openConnection(world, endpointOf(config.to), { mode: "bytes" });
+  const running = start(config, "w1", world, await loadCopyState(reader, config, "mariadb", never));
+  onTestFinished(running.kill);
+  await synced(running, config);
+  expect(await comparedWarnings(running)).toMatchObject([{ code: 36173, detail: expect.stringContaining("replaced by `d`.`n`") }]);
 });

@@ -5,6 +5,7 @@ import {
   ddlEventTypes,
   findColumn,
   type QueryEvent,
+  quoteIdentifier,
   quoteTable,
   splitStatement,
   sqlModeNames,
@@ -40,7 +41,8 @@ export async function refuseAlterOfFilteredRows(
   if (there === null) return;
   const route = router.route(schema, name);
   const cause = omissions.causesOf({ schema, name }).includes("operator") ? "`binlog skip` or `binlog replace`" : "filters";
-  const effects = passingParts(options, statements() ?? [], event).flatMap((part) => [
+  const parts = passingParts(options, statements() ?? [], event);
+  const effects = parts.flatMap((part) => [
     ...effectsOfOtherRows(part, there, event),
     ...roundedDigits(options, { schema, name }, part, there),
   ]);
@@ -50,7 +52,35 @@ export async function refuseAlterOfFilteredRows(
     const problem = `${cause} may have left the target with other rows than the source, so it would ${effect}`;
     throw dmErrors.ddlJob([excerpt(event.sql)], new Error(`${problem}; make the change there by hand, and use \`binlog skip\``));
   }
+  await warnOfDroppedValues(options, { schema, name }, parts, there, signal);
 }
+
+/** An application drops a column once it has moved the values to another, and its updates do not reach the rows that only the target has. */
+async function warnOfDroppedValues(
+  { omissions, omitsCascades, isFiltered, router, target, definitions, beforeExecute }: DdlHandlerOptions,
+  table: PlaceName,
+  parts: readonly DdlStatement[],
+  there: TableDefinition,
+  signal: AbortSignal,
+): Promise<void> {
+  const causes = omissions.causesOf(table);
+  // A row filter for inserts leaves the target with fewer rows, not with more.
+  const onlyLacksRows = !omitsCascades && isFiltered(table.schema, table.name) && causes.every((cause) => cause === "filter");
+  if (causes.length > 0 ? onlyLacksRows : !omissions.hasFiltered || !cascadesDeletes(there)) return;
+  const route = router.route(table.schema, table.name);
+  const changes = parts.flatMap((part) => (part.kind === "alterTable" ? part.changes : []));
+  for (const change of changes) {
+    const column = change.kind === "dropColumn" ? findColumn(there.columns, change.name) : undefined;
+    if (column === undefined || column.generated !== undefined) continue;
+    const names = [quoteTable(table.schema, table.name), quoteIdentifier(column.name)] as const;
+    await beforeExecute();
+    if (await hasRows(target, bytesOf(`${quoteTable(route.schema, route.table)} WHERE ${names[1]} IS NOT NULL`), signal))
+      definitions.warn(`${names[0]} dropped ${names[1]}`, () => dmErrors.droppedKeptValues([...names]));
+  }
+}
+
+const cascadesDeletes = ({ foreignKeys }: TableDefinition): boolean =>
+  foreignKeys.some(({ onDelete }) => onDelete?.toUpperCase() === "CASCADE");
 
 /** After a filter has ignored a lower precision, any MODIFY of the column repeats it, and is no decrease in the source. */
 function roundedDigits({ eventFilter }: DdlHandlerOptions, table: PlaceName, part: DdlStatement, there: TableDefinition): RowEffect[] {
@@ -99,7 +129,7 @@ async function keepingTable(
   if (!isKeeping && !omitsCascades && !omissions.hasFiltered) return null;
   const route = router.route(table.schema, table.name);
   const there = await tables.presentTargetDefinition(route.schema, route.table, signal).catch(nullWhenClosed);
-  return isKeeping || there?.foreignKeys.some(({ onDelete }) => onDelete?.toUpperCase() === "CASCADE") === true ? there : null;
+  return isKeeping || (there !== null && cascadesDeletes(there)) ? there : null;
 }
 
 /**

@@ -68,6 +68,20 @@ test.each(["t", ""])("a rebuild without a column that a filter for table '%s' is
   expect(warnings).toContainEqual(expect.objectContaining({ code: 36210, detail: expect.stringMatching(/^`d`.`t` .* `v`$/) }));
 });
 
+test.each([
+  ["CREATE TABLE n (id INT PRIMARY KEY); INSERT n SELECT id FROM t; RENAME TABLE t TO o, n TO t; DROP TABLE o", "t"],
+  ["RENAME TABLE t TO o; CREATE TABLE t (id INT PRIMARY KEY); INSERT t SELECT id FROM o; DROP TABLE o", "o"],
+])("a filter that is to stop at the table's DROP COLUMN also stops %s", async (rebuild, holder) => {
+  const logged = `CREATE TABLE t (id INT PRIMARY KEY, v INT); INSERT t VALUES (1, 7); ${rebuild}`;
+  const filters = [{ schemaPattern: "d", tablePattern: "t", events: ["drop column"], sqlPatterns: [], action: "Error" as const }];
+  const config = await prepare(mariadb, other, { copied: "", logged });
+  // A second try must not get through.
+  for (let tries = 0; tries < 2; tries++) await expect(catchUp({ ...config, filters })).rejects.toThrow(/36015.*drop column/);
+  expect(await other.sql(`SELECT v FROM d.${holder}`)).toEqual([{ v: "7" }]);
+  await catchUp(config);
+  expect(await other.sql("SELECT * FROM d.t")).toEqual([{ id: "1" }]);
+});
+
 test("a lenient conversion that would garble it stops the task", async () => {
   const config = await withNote("SET sql_mode = ''; ALTER TABLE t CONVERT TO CHARSET latin1");
   await expect(catchUp(config)).rejects.toThrow(/10006.*note/);

@@ -13,7 +13,9 @@ import type { PlaceName } from "../core/written-statement.ts";
 import type { DdlHandlerOptions } from "../ddl-options.ts";
 import { ownColumns } from "./own-values.ts";
 
-/** Call before the statement that ends at `end` runs in the target for the first time. */
+const dropColumn = ["alter table", "drop column"];
+
+/** Call before the statement that ends at `end` runs in the target for the first time. Throws 36015 if a filter forbids the loss. */
 export async function warnOfReplacedTables(
   options: DdlHandlerOptions,
   { created, dropped, renames }: NameChanges,
@@ -61,12 +63,17 @@ async function warnOfDrop(options: DdlHandlerOptions, table: PlaceName, signal: 
 
 /** A table that was made LIKE the former one has its columns, but not their values. An empty one, as in a rotation, needs none. */
 async function warnOfColumns(options: DdlHandlerOptions, former: FormerTable, { from, to }: Rename, signal: AbortSignal): Promise<void> {
-  const { tables, router, target, definitions, beforeExecute } = options;
+  const { tables, router, target, eventFilter, definitions, beforeExecute } = options;
   const source = tables.current(from.schema, from.name);
   const leftOut = former.guardedColumns.filter((column) => source !== null && findColumn(source.columns, column) === undefined);
   const had = [...former.ownColumns, ...leftOut];
   if (had.length === 0) return;
   await beforeExecute();
+  if (
+    leftOut.length > 0 &&
+    eventFilter.decideStatement({ schema: to.schema, table: to.name, eventTypes: dropColumn, sql: "" }).decision === "error"
+  )
+    throw dmErrors.eventFilter(["drop column", nameOf(to)]);
   const has = await ownColumns(options, from, signal);
   const isFilled = await hasRows(target, bytesOf(tableName(router.route(from.schema, from.name))), signal).catch(nullWhenClosed);
   const lost = had.filter((column) => isFilled === true || !has.includes(column)).map((column) => quoteIdentifier(column));
@@ -77,11 +84,11 @@ async function warnOfColumns(options: DdlHandlerOptions, former: FormerTable, { 
 
 /** `origin`: what the table was called before the statement. */
 async function noteMove(options: DdlHandlerOptions, table: PlaceName, origin: PlaceName, to: string | null, signal: AbortSignal) {
-  const { tables, operatorFilter, omissions, formerTables } = options;
+  const { tables, eventFilter, omissions, formerTables } = options;
   const from = nameOf(table);
   for (const [formerName, former] of formerTables.called(from)) formerTables.set(formerName, { ...former, name: to });
   formerTables.forget(from);
-  const isGuarded = !wouldPass(operatorFilter, origin, ["alter table", "drop column"]);
+  const isGuarded = !wouldPass(eventFilter, origin, dropColumn);
   const guarded = isGuarded ? (tables.current(origin.schema, origin.name)?.columns ?? []) : [];
   const own = await ownColumns(options, origin, signal);
   const hasKeptRows = omissions.causesOf(origin).length > 0;

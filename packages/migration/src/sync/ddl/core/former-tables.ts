@@ -6,7 +6,7 @@ import { concernedNames, type PlaceName } from "./written-statement.ts";
 export interface FormerTable {
   /** Those that only the target has, in lower case. */
   readonly ownColumns: readonly string[];
-  /** Those that a filter would keep from a DROP COLUMN, in lower case. */
+  /** Those whose DROP COLUMN a filter would not let pass, in lower case. */
   readonly guardedColumns: readonly string[];
   readonly hasKeptRows: boolean;
   /** What it is called now, quoted; null if it was dropped. */
