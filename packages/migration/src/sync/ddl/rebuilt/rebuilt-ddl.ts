@@ -29,7 +29,6 @@ import { readingZone } from "../../../copy/source/source.ts";
 import { dmErrors } from "../../../errors.ts";
 import { isSystemSchema } from "../../../filter/core/table-filter.ts";
 import { retiredBy } from "../../../shard/core/change.ts";
-import { tableName } from "../../../shard/core/group.ts";
 import { excerpt } from "../../core/excerpt.ts";
 import { warnOfMisreadDefaults } from "../../guards/lasting-doubts.ts";
 import { withKnownKeyNames } from "../../online/core/tool-key-names.ts";
