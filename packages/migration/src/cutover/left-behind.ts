@@ -15,9 +15,14 @@ import type { OldAccount } from "./old-accounts.ts";
 const kinds = [
   ["views", "SELECT TABLE_SCHEMA, TABLE_NAME FROM information_schema.TABLES WHERE TABLE_TYPE = 'VIEW'"],
   ["triggers", "SELECT TRIGGER_SCHEMA, TRIGGER_NAME FROM information_schema.TRIGGERS"],
-  ["routines", "SELECT ROUTINE_SCHEMA, ROUTINE_NAME FROM information_schema.ROUTINES"],
+  ["routines", "SELECT ROUTINE_SCHEMA, ROUTINE_NAME, ROUTINE_TYPE FROM information_schema.ROUTINES"],
   ["events", "SELECT EVENT_SCHEMA, EVENT_NAME FROM information_schema.EVENTS"],
 ] as const;
+
+interface Named extends PlaceName {
+  /** Empty unless it is a routine. */
+  readonly type: string;
+}
 
 const shownMax = 10;
 const shown = (names: readonly string[]) => names.slice(0, shownMax).join(", ") + (names.length > shownMax ? ", …" : "");
@@ -30,16 +35,16 @@ export async function describeLeftBehind(
   signal: AbortSignal,
 ): Promise<string[]> {
   const tables = pairings.flatMap(({ sources }) => sources);
-  // The new side may list its names in lower case.
-  const fold = (place: PlaceName) => anyCase(nameOf(place));
+  // The new side may list its names in lower case. A function and a procedure may share a name.
+  const fold = (named: Named) => `${named.type} ${anyCase(nameOf(named))}`;
   const lines: string[] = [];
   for (const [kind, sql] of kinds) {
     const there = new Set((await listNames(servers.target, sql, signal)).map(fold));
     const missing = new Set<string>();
     for (const [at, subtask] of subtasks.entries()) {
       const { filter, router } = selectionOf(subtask);
-      for (const { schema, name } of await listNames(servers.at(at), sql, signal))
-        if (filter.schemaAllowed(schema) && !router.schemasOf(schema).some((to) => there.has(fold({ schema: to, name }))))
+      for (const { schema, name, type } of await listNames(servers.at(at), sql, signal))
+        if (filter.schemaAllowed(schema) && !router.schemasOf(schema).some((to) => there.has(fold({ schema: to, name, type }))))
           missing.add(nameOf({ schema, name }));
     }
     if (missing.size > 0) lines.push(`Warning: the new side lacks these ${kind}: ${shown([...missing].toSorted())}.`);
@@ -69,9 +74,9 @@ export async function outsideChildren({ pool }: Server, pairings: readonly Pairi
   return shown([...new Set(children)].toSorted());
 }
 
-async function listNames({ pool }: Server, sql: string, signal: AbortSignal): Promise<PlaceName[]> {
+async function listNames({ pool }: Server, sql: string, signal: AbortSignal): Promise<Named[]> {
   const { rows } = await pool.query(sql, signal);
-  return rows.map(([schema, name]) => ({ schema: textOf(schema ?? ""), name: textOf(name ?? "") }));
+  return rows.map(([schema, name, type]) => ({ schema: textOf(schema ?? ""), name: textOf(name ?? ""), type: type ?? "" }));
 }
 
 /** Those next to the compared `tables`. The filter decides, since a table may have been created since they were listed. */

@@ -8,16 +8,19 @@ beforeAll(async () => {
 }, 120_000);
 afterAll(() => migration[Symbol.asyncDispose]());
 
-test("a view is looked for in its own database, also if that has no tables", async () => {
+test("a view is looked for in its own database, also if that has no tables, and a routine among those of its kind", async () => {
   const { source, target, dmctl, shows, startTask } = migration;
   const blog = "CREATE DATABASE blog; CREATE VIEW blog.top AS SELECT 1";
-  await target.sql(blog);
+  await target.sql(`${blog}; CREATE FUNCTION blog.p() RETURNS INT DETERMINISTIC RETURN 1`);
   await source.sql(`${blog}; CREATE TABLE blog.post (id INT PRIMARY KEY); CREATE DATABASE report; CREATE VIEW report.top AS SELECT 1`);
+  await source.sql("CREATE PROCEDURE blog.p() SELECT 1");
   expect(await startTask((text) => text.replace("name: t,", "name: b,").replace("[shop]", "[blog, report]"))).toMatchObject({
     result: true,
   });
   await shows("query-status b", '"synced": true');
-  expect(await dmctl("cutover b --dry-run --reverse=false")).toContain("the new side lacks these views: `report`.`top`.");
+  const report = await dmctl("cutover b --dry-run --reverse=false");
+  expect(report).toContain("the new side lacks these views: `report`.`top`.");
+  expect(report).toContain("the new side lacks these routines: `blog`.`p`.");
   await dmctl("stop-task b");
 });
 
