@@ -25,7 +25,7 @@ import {
 } from "@skein/mysql";
 import { dmErrors } from "../errors.ts";
 import { excerpt } from "../sync/core/excerpt.ts";
-import { refuseAlterOfFilteredRows } from "../sync/ddl/checks/kept-rows.ts";
+import { checkAlterOfKeptRows } from "../sync/ddl/checks/kept-rows.ts";
 import { refuseOwnValues } from "../sync/ddl/checks/refused-alters.ts";
 import { warnOfReplacedTables } from "../sync/ddl/checks/replaced-tables.ts";
 import { withoutCounter } from "../sync/ddl/core/counter-option.ts";
@@ -337,7 +337,7 @@ export class ShardDdl {
     if (removesRows && !turn.isSkipped && (await shards.isAloneWithOthersRows(part.table, signal)))
       await this.#refuseMixing("empty", part.table);
     // Another shard may be the one to run it, and that one knows only its own filters.
-    if (!turn.isSkipped) await refuseAlterOfFilteredRows(this.#options, { schema, name: table }, () => part.statements, event, signal);
+    if (!turn.isSkipped) await checkAlterOfKeptRows(this.#options, { schema, name: table }, () => part.statements, event, signal);
     if (!turn.isSkipped) await warnOfTimes(this.#options, part.table, before, after);
     const refilled = turn.isSkipped ? [] : await columnsWithOtherDefault(this.#options, part.table, before, after, signal);
     const zone = zonedPart(before, after, event.sql) === null ? {} : { zone: await zones.of(event, signal) };

@@ -21,7 +21,7 @@ import { isCreatedByTool, isDroppedForSwap, isSwappedNext } from "../online/tool
 import { keyOf } from "../rows/core/table-key.ts";
 import { refuseRowStatement, refuseWritingQuery, warnOfSkippedRows } from "../rows/row-statements.ts";
 import { warnOfFilteredRows } from "./checks/filtered-rows.ts";
-import { refuseAlterOfFilteredRows, strictForKeptRows, warnOfNewCascades } from "./checks/kept-rows.ts";
+import { checkAlterOfKeptRows, strictForKeptRows, warnOfNewCascades } from "./checks/kept-rows.ts";
 import { warnOfOvertakenFilters } from "./checks/overtaken-filters.ts";
 import { meetsOwnValues } from "./checks/own-values.ts";
 import { refuseOwnValues, refuseRewrite } from "./checks/refused-alters.ts";
@@ -377,7 +377,7 @@ export class DdlHandler {
     if (runs && table !== undefined && !this.#steps.isRepeat) await warnOfLeftovers(this.#options, logged, table, signal);
     if (runs && outline.what === "alter table" && table !== undefined) {
       await refuseSharedAlter(this.#options, table, logged.tryStatements(), event, signal);
-      await refuseAlterOfFilteredRows(this.#options, table, () => logged.tryStatements(), event, signal);
+      await checkAlterOfKeptRows(this.#options, table, () => logged.tryStatements(), event, signal);
       if (!this.#steps.isRepeat) await warnOfPresentColumns(this.#options, table, logged.tryStatements() ?? [], event, signal);
     }
     const kept = runs && outline.what === "alter table" ? await keepingMergedCounter(this.#options, logged, signal) : null;

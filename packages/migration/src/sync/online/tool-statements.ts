@@ -14,7 +14,7 @@ import {
 import type { OnlineDdlAction, OnlineDdlRecord } from "../../filter/core/online-ddl.ts";
 import { bytesOf } from "../../target/core/meta-tables.ts";
 import { excerpt } from "../core/excerpt.ts";
-import { refuseAlterOfFilteredRows, strictForKeptRows } from "../ddl/checks/kept-rows.ts";
+import { checkAlterOfKeptRows, strictForKeptRows } from "../ddl/checks/kept-rows.ts";
 import { refuseOwnValues } from "../ddl/checks/refused-alters.ts";
 import { refuseSharedAlter, warnOfPresentColumns } from "../ddl/checks/shared-tables.ts";
 import { parseAsServer } from "../ddl/core/logged-statement.ts";
@@ -91,7 +91,7 @@ export async function checkTool(
     await refuseSharedAlter(options, table, statements, { ...event, sql }, signal);
   }
   const statements = parsed.flatMap((each) => each.statements);
-  await refuseAlterOfFilteredRows(options, table, () => statements, event, signal);
+  await checkAlterOfKeptRows(options, table, () => statements, event, signal);
   if (isDue && !options.steps.isRepeat) await warnOfPresentColumns(options, table, statements, event, signal);
   await checkToolValues(options, { table, shadow: { schema: ghostSchema, name: ghostTable }, statements }, event, signal);
 }

@@ -27,8 +27,11 @@ import type { DdlHandlerOptions } from "../ddl-options.ts";
 import { passingParts } from "../logged-ddl.ts";
 import { ownColumns } from "./own-values.ts";
 
-/** Throws 36061 if the ALTER would destroy what a filter has kept, or if its outcome for one row depends on which others the table has. */
-export async function refuseAlterOfFilteredRows(
+/**
+ * Throws 36061 if the ALTER would destroy what a filter has kept, or if its outcome for one row depends on which others the table has.
+ * A dropped column is only a warning, since the statement says what it does.
+ */
+export async function checkAlterOfKeptRows(
   options: DdlHandlerOptions,
   { schema, name }: PlaceName,
   statements: () => readonly DdlStatement[] | null,
@@ -52,21 +55,25 @@ export async function refuseAlterOfFilteredRows(
     const problem = `${cause} may have left the target with other rows than the source, so it would ${effect}`;
     throw dmErrors.ddlJob([excerpt(event.sql)], new Error(`${problem}; make the change there by hand, and use \`binlog skip\``));
   }
-  await warnOfDroppedValues(options, { schema, name }, parts, there, signal);
+  // Rows that a filter keeps also keep their children.
+  if (hasKeptRows(options, { schema, name }) || (omissions.hasFiltered && cascadesDeletes(there)))
+    await warnOfDroppedValues(options, { schema, name }, parts, there, signal);
+}
+
+/** Whether the task has left out a change that may have removed rows. A row filter for inserts leaves the target with fewer, not more. */
+function hasKeptRows({ omissions, omitsCascades, isFiltered }: DdlHandlerOptions, table: PlaceName): boolean {
+  const filtersOnlyInserts = isFiltered(table.schema, table.name) && !omitsCascades;
+  return omissions.causesOf(table).some((cause) => cause !== "filter" || !filtersOnlyInserts);
 }
 
 /** An application drops a column once it has moved the values to another, and its updates do not reach the rows that only the target has. */
 async function warnOfDroppedValues(
-  { omissions, omitsCascades, isFiltered, router, target, definitions, beforeExecute }: DdlHandlerOptions,
+  { router, target, definitions, beforeExecute }: DdlHandlerOptions,
   table: PlaceName,
   parts: readonly DdlStatement[],
   there: TableDefinition,
   signal: AbortSignal,
 ): Promise<void> {
-  const causes = omissions.causesOf(table);
-  // A row filter for inserts leaves the target with fewer rows, not with more.
-  const onlyLacksRows = !omitsCascades && isFiltered(table.schema, table.name) && causes.every((cause) => cause === "filter");
-  if (causes.length > 0 ? onlyLacksRows : !omissions.hasFiltered || !cascadesDeletes(there)) return;
   const route = router.route(table.schema, table.name);
   const changes = parts.flatMap((part) => (part.kind === "alterTable" ? part.changes : []));
   for (const change of changes) {
