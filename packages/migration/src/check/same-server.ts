@@ -1,8 +1,11 @@
 /** Whether two connections or addresses lead to one server. */
 import { timeLimit, type World } from "@skein/base";
-import { type Connection, MysqlServerError } from "@skein/mysql";
+import type { Connection } from "@skein/mysql";
 import type { DbConfig } from "../config/subtask-config.ts";
 import { connect } from "../live/servers.ts";
+import { refusalIn } from "../target/target-errors.ts";
+
+type Queries = Pick<Connection, "query">;
 
 /** For asking another task's server, whose trouble must not hold up this task. */
 export const otherServerMsMax = 3000;
@@ -16,7 +19,7 @@ export async function leadsTo(world: World, address: DbConfig, own: DbConfig, se
 }
 
 /** Addresses have aliases and server ids repeat, but only one server sees its own named locks. False if it has none. */
-export async function isOneServer(world: World, one: Connection, other: Connection, signal: AbortSignal): Promise<boolean> {
+export async function isOneServer(world: World, one: Queries, other: Queries, signal: AbortSignal): Promise<boolean> {
   const name = `'skein ${Buffer.from(world.random.bytes(16)).toString("hex")}'`;
   try {
     await one.query(`SELECT GET_LOCK(${name}, 0)`, signal);
@@ -24,7 +27,7 @@ export async function isOneServer(world: World, one: Connection, other: Connecti
     await one.query(`SELECT RELEASE_LOCK(${name})`, signal);
     return rows[0]?.[0] === "0";
   } catch (error) {
-    if (error instanceof MysqlServerError) return false;
+    if (refusalIn(error) !== null) return false;
     throw error;
   }
 }

@@ -3,6 +3,7 @@
 import { type CodedError, timeLimit, type World } from "@skein/base";
 import { type Connection, MysqlServerError, quoteIdentifier, quoteTable, quoteText } from "@skein/mysql";
 import type { SubtaskConfig } from "../config/subtask-config.ts";
+import { doesSync } from "../config/task-mode.ts";
 import { listTables, openSource } from "../copy/source/source.ts";
 import { dmErrors } from "../errors.ts";
 import type { Route } from "../filter/core/router.ts";
@@ -10,7 +11,7 @@ import { routedTables, selectionOf } from "../filter/core/table-selection.ts";
 import { splitTables } from "../live/core/scopes.ts";
 import { loadScopes } from "../live/saved-scopes.ts";
 import { globalCheckpoint, hasRows, metaName } from "../live/servers.ts";
-import { tableName } from "../shard/core/group.ts";
+import { type TableRef, tableName } from "../shard/core/group.ts";
 import type { NameFolding } from "../sync/ddl/server-defaults.ts";
 import { keysFromOutside, readForeignKeys } from "../target/foreign-keys.ts";
 import { cutoverKey, warningQuery } from "../target/row-warning-store.ts";
@@ -261,7 +262,7 @@ export function overlapRisks(origin: Source, others: readonly SubtaskConfig[], f
   });
 }
 
-/** Tables that one of the other tasks fills from another source table. */
+/** Tables that one of the other tasks fills from another source table, and schemas to which both bring new ones. */
 export async function mergeRisks(
   world: World,
   origins: readonly Source[],
@@ -273,28 +274,41 @@ export async function mergeRisks(
   const routed = origins.flatMap((origin) => routedTables(origin).map((table) => ({ ...table, sourceId: origin.subtask.sourceId })));
   const risks: CodedError[] = [];
   for (const other of others) {
-    const filled = new Set((await filledTables(world, other, target, signal)).map(fold));
+    const tables = await tablesOfTask(world, other, target, signal);
+    const filled = new Set(
+      [...routedTables({ subtask: other, tables }).map(({ route }) => tableName(route)), ...namedTargets(other)].map(fold),
+    );
     const { filter } = selectionOf(other);
     const own = routed.filter(({ sourceId, schema, table }) => other.sourceId !== sourceId || !filter.tableAllowed(schema, table));
-    for (const table of new Set(own.map(({ route }) => quoteTable(route.schema, route.table))))
+    const named = origins.flatMap(({ subtask }) => (subtask.sourceId === other.sourceId ? [] : namedTargets(subtask)));
+    for (const table of new Set([...own.map(({ route }) => tableName(route)), ...named]))
       if (filled.has(fold(table))) risks.push(dmErrors.mergedWithTask([table, other.name]));
+    const open = new Set(schemasForNewTables({ subtask: other, tables }).map(fold));
+    for (const schema of new Set(origins.flatMap(schemasForNewTables)))
+      if (open.has(fold(schema))) risks.push(dmErrors.newTablesShared([schema, other.name]));
   }
   return risks;
 }
 
-/** The quoted tables that a subtask has copied, replicates to, or names in its routes. */
-async function filledTables(world: World, subtask: SubtaskConfig, target: Connection, signal: AbortSignal): Promise<string[]> {
+const namedTargets = ({ routes }: SubtaskConfig): string[] =>
+  routes.flatMap(({ targetSchema, targetTable }) => (targetTable === "" ? [] : quoteTable(targetSchema, targetTable)));
+
+/** Quoted, in the target: where a table with any new name goes if it is created beside one of these. A wildcard matches itself. */
+function schemasForNewTables({ subtask, tables }: { readonly subtask: SubtaskConfig; readonly tables: readonly TableRef[] }): string[] {
+  const schemas = new Set(doesSync(subtask) ? tables.map(({ schema }) => schema).filter((schema) => schema !== "") : []);
+  const routed = routedTables({ subtask, tables: [...schemas].map((schema) => ({ schema, table: "*" })) });
+  return routed.flatMap(({ route }) => (route.table === "*" ? quoteIdentifier(route.schema) : []));
+}
+
+/** The source's tables that a subtask has copied or replicates, and perhaps others beside them. */
+async function tablesOfTask(world: World, subtask: SubtaskConfig, target: Connection, signal: AbortSignal): Promise<TableRef[]> {
   const select = (suffix: string) =>
     rowsOrNone(target, `SELECT cp_schema, cp_table FROM ${metaName(subtask, suffix)} WHERE id = ${quoteText(subtask.sourceId)}`, signal);
   const rows = [...(await select("copy_table")), ...(await select("syncer_checkpoint"))];
   const recorded = rows.map(([schema, table]) => ({ schema: schema ?? "", table: table ?? "" }));
   // Without a copy, a table is on record only once it has changed.
   const isOnRecord = subtask.mode !== "incremental" && recorded.length > 0;
-  const tables = isOnRecord || subtask.mode === "dump" ? recorded : [...recorded, ...(await presentTables(world, subtask, signal))];
-  return [
-    ...routedTables({ subtask, tables }).map(({ route }) => quoteTable(route.schema, route.table)),
-    ...subtask.routes.map(({ targetSchema, targetTable }) => quoteTable(targetSchema, targetTable)),
-  ];
+  return isOnRecord || subtask.mode === "dump" ? recorded : [...recorded, ...(await presentTables(world, subtask, signal))];
 }
 
 /** None if the source does not answer in time. */

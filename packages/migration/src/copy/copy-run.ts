@@ -7,6 +7,7 @@ import type { Route, Router } from "../filter/core/router.ts";
 import type { TaskSubtasks } from "../shard/key-collisions.ts";
 import type { Landmark } from "../target/checkpoint-store.ts";
 import { bytesOf } from "../target/core/meta-tables.ts";
+import type { RefuseOwnSource } from "../target/own-source.ts";
 import type { Target } from "../target/target.ts";
 import type { CopyStore, CopyTableRow } from "./copy-store.ts";
 import type { ChunkKey } from "./core/chunk-plan.ts";
@@ -45,6 +46,8 @@ export interface CopyRun {
   /** MariaDB shows a new database before it has stored its defaults, so threads look for one and create it in turn. */
   readonly schemaTurn: Semaphore;
   readonly router: Router;
+  /** Null if the target is another server than the source, or no replication follows. */
+  readonly refuseOwnSource: RefuseOwnSource | null;
   readonly tables: CopyTable[];
   /** The same, by the quoted name of their target. Filled by `registerTables`. */
   byTarget: ReadonlyMap<string, readonly CopyTable[]>;

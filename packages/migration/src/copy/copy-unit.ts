@@ -21,6 +21,7 @@ import { selectionOf, type TableSelection } from "../filter/core/table-selection
 import type { TaskSubtasks } from "../shard/key-collisions.ts";
 import { hasJsonTable } from "../sync/ddl/server-defaults.ts";
 import type { Landmark } from "../target/checkpoint-store.ts";
+import { guardOwnSource } from "../target/own-source.ts";
 import { listWarnings } from "../target/row-warning-store.ts";
 import { openTarget, type Target } from "../target/target.ts";
 import { unreachableBlocker } from "../target/unreachable-blocker.ts";
@@ -236,6 +237,8 @@ class CopyUnit implements Unit {
       schemaTurn: new Semaphore(1),
       isJsonExact: hasJsonTable(source) && hasJsonTable(target),
       router,
+      refuseOwnSource:
+        config.mode === "full" ? null : await sourceWork(() => guardOwnSource(this.#world, config, { source, target }, signal), signal),
       tables: this.#tables,
       byTarget: new Map(),
       where: await sourceWork(() => readRowCondition(source, config, this.#world.clock.nowMs(), signal), signal),

@@ -346,6 +346,12 @@ export const commonErrors = {
       `task ${task} writes to ${table} too, from another table, so a TRUNCATE, DROP or ALTER of either can take the rows or values of both`,
     "Please put both tables into one task with `shard-mode`, or ignore such statements in the `filters` of both tasks.",
   ),
+  newTablesShared: check(
+    26170,
+    (schema: string, task: string) =>
+      `task ${task} brings new tables to ${schema} too, so one that is created later may get its changes twice, or lose its rows to the other task's statements`,
+    "No action is needed if no tables are created there. Otherwise please list the tables of one task in `do-tables`, or put both into one task.",
+  ),
   emptyExtract: check(
     26155,
     (table: string, column: string) => `the route extracts no value from the name of ${table}, so its rows get an empty ${column}`,

@@ -25,7 +25,7 @@ import {
 } from "@skein/mysql";
 import { dmErrors } from "../errors.ts";
 import { excerpt } from "../sync/core/excerpt.ts";
-import { checkAlterOfKeptRows } from "../sync/ddl/checks/kept-rows.ts";
+import { checkAlterOfKeptRows, warnOfCascadeIntoKept, warnOfDroppedValues } from "../sync/ddl/checks/kept-rows.ts";
 import { refuseOwnValues } from "../sync/ddl/checks/refused-alters.ts";
 import { warnOfReplacedTables } from "../sync/ddl/checks/replaced-tables.ts";
 import { withoutCounter } from "../sync/ddl/core/counter-option.ts";
@@ -36,6 +36,7 @@ import { treatmentOf } from "../sync/ddl/core/statement-treatment.ts";
 import { concernedNames } from "../sync/ddl/core/written-statement.ts";
 import { type DdlHandlerOptions, type DdlOutcome, merge, nothingDone } from "../sync/ddl/ddl-options.ts";
 import { type DdlSteps, statementKey } from "../sync/ddl/ddl-steps.ts";
+import { passingParts } from "../sync/ddl/logged-ddl.ts";
 import type { RebuiltDdl } from "../sync/ddl/rebuilt/rebuilt-ddl.ts";
 import type { SchemaCharsets } from "../sync/ddl/schema-charsets.ts";
 import { keepingCounter, raiseMergedCounter } from "../sync/ddl/table-counters.ts";
@@ -338,6 +339,8 @@ export class ShardDdl {
       await this.#refuseMixing("empty", part.table);
     // Another shard may be the one to run it, and that one knows only its own filters.
     if (!turn.isSkipped) await checkAlterOfKeptRows(this.#options, { schema, name: table }, () => part.statements, event, signal);
+    const passing = turn.isSkipped ? [] : passingParts(this.#options, part.statements, event);
+    if (await shards.hasKeptRows(part.table)) await warnOfDroppedValues(this.#options, { schema, name: table }, passing, signal);
     if (!turn.isSkipped) await warnOfTimes(this.#options, part.table, before, after);
     const refilled = turn.isSkipped ? [] : await columnsWithOtherDefault(this.#options, part.table, before, after, signal);
     const zone = zonedPart(before, after, event.sql) === null ? {} : { zone: await zones.of(event, signal) };
@@ -456,18 +459,25 @@ export class ShardDdl {
     const mayHaveRows = shards.member(part.table) !== undefined || shards.mayLackMembers(tables, part.table.schema, this.#logged.place);
     const isSkipped = turn.isSkipped || part.statements.some((statement) => this.#isFiltered(statement));
     const request: Request = { kind, sql: `${kind.toUpperCase()} TABLE ${tableName(part.table)}` };
-    return await this.#ask(
+    const kept: TableRef[] = [];
+    const outcome = await this.#ask(
       part,
       request,
       { ...turn, isSkipped, isWhole: false },
       {
         track: () => {
+          if (mayHaveRows) kept.push(part.table);
           const names = [tableName(part.table), tableName(shards.targetOf(part.table))] as const;
           if (mayHaveRows && !isSkipped) definitions.warn(`${names[0]} left`, () => dmErrors.shardLeft([...names]));
           return before === undefined ? nothingDone : this.#keep({ kind: "tableDropped", before });
         },
       },
     );
+    for (const table of kept) {
+      await shards.noteKeptRows(table);
+      await warnOfCascadeIntoKept(this.#options, { schema: table.schema, name: table.table }, this.#logged.signal);
+    }
+    return outcome;
   }
 
   async #ask(

@@ -174,6 +174,14 @@ export class SourceShards {
     return (await this.#store.read(this.targetOf(table))).isMerged;
   }
 
+  async hasKeptRows(table: TableRef): Promise<boolean> {
+    return (await this.#store.read(this.targetOf(table))).hasKeptRows === true;
+  }
+
+  async noteKeptRows(table: TableRef): Promise<void> {
+    await this.#update(this.targetOf(table), (group) => ({ group: { ...group, hasKeptRows: true } }));
+  }
+
   /** Call before a statement that may remove rows: those of another task make the table a merged one too. */
   async noteOthersRows(table: TableRef, signal: AbortSignal): Promise<void> {
     const { router, target } = this.#options;

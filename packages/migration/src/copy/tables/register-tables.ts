@@ -28,6 +28,7 @@ export async function registerTables(
   const wanted = listed.filter(
     ({ schema, table, kind }) => filter.tableAllowed(schema, table) && (kind !== "sequence" || takesSequences(target)),
   );
+  for (const { schema, table } of wanted) run.refuseOwnSource?.(schema, table);
   await createEmptySchemas(run, wanted, filter, connection, signal);
   const storedNames = new Set(stored.map(nameOf));
   const fresh = wanted.filter((table) => !storedNames.has(nameOf(table)));

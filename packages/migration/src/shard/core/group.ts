@@ -91,6 +91,8 @@ export interface Group extends TableRef {
   readonly members: readonly Member[];
   /** The target table has had more than one shard. */
   readonly isMerged: boolean;
+  /** A shard was dropped or emptied, and its rows have stayed. */
+  readonly hasKeptRows?: true;
   readonly version: number;
   /** The last joint statements, up to `version`, for shards that come late. */
   readonly history: readonly JointStatement[];

@@ -9,6 +9,7 @@ import type { Router } from "../../filter/core/router.ts";
 import type { TableFilter } from "../../filter/core/table-filter.ts";
 import type { SourceShards } from "../../shard/source-shards.ts";
 import type { TaskTable } from "../../shard/task-tables.ts";
+import type { RefuseOwnSource } from "../../target/own-source.ts";
 import type { Target } from "../../target/target.ts";
 import type { Operators } from "../core/operators.ts";
 import type { ComparisonQueue } from "../guards/core/altered-tables.ts";
@@ -58,6 +59,8 @@ export interface DdlHandlerOptions {
   readonly operators: Operators;
   /** Null without `shard-mode`. */
   readonly shards: SourceShards | null;
+  /** Null if the target is another server than the source. */
+  readonly refuseOwnSource: RefuseOwnSource | null;
   readonly taskTables: (signal: AbortSignal) => Promise<readonly TaskTable[]>;
   /** `collation_compatible: strict`, or a target whose defaults are others than the source's. */
   readonly spellOut: boolean;

@@ -21,8 +21,9 @@ import { isCreatedByTool, isDroppedForSwap, isSwappedNext } from "../online/tool
 import { keyOf } from "../rows/core/table-key.ts";
 import { refuseRowStatement, refuseWritingQuery, warnOfSkippedRows } from "../rows/row-statements.ts";
 import { warnOfFilteredRows } from "./checks/filtered-rows.ts";
-import { checkAlterOfKeptRows, strictForKeptRows, warnOfNewCascades } from "./checks/kept-rows.ts";
+import { checkAlterOfKeptRows, strictForKeptRows, warnOfCascadeIntoKept, warnOfNewCascades } from "./checks/kept-rows.ts";
 import { warnOfOvertakenFilters } from "./checks/overtaken-filters.ts";
+import { refuseWriteToSource } from "./checks/own-source.ts";
 import { meetsOwnValues } from "./checks/own-values.ts";
 import { refuseOwnValues, refuseRewrite } from "./checks/refused-alters.ts";
 import { isConditional, refuseChangeOfDropped, refuseConditionalChange, refuseDropOfTwin } from "./checks/refused-drops.ts";
@@ -147,6 +148,8 @@ export class DdlHandler {
     if (outline?.what === "create table" && !outline.saysCharset) await this.#learnCharset(outline, event, signal);
     if (created !== undefined) await this.#spellings.check(created, signal);
     refuseStrayInstructions(this.#options, place.start, event);
+    const isInstructed = operators.at(place.start).some(({ kind }) => kind !== "inject");
+    if (outline !== null && isFollowed && !isInstructed) refuseWriteToSource(this.#options, outline, logged);
     await this.#steps.begin(event, signal);
     const mayAlter = outline?.what === "alter table" || (outline?.what === "rename table" && this.#options.online !== null);
     const targetsBefore = await readTargetsBefore(
@@ -155,12 +158,12 @@ export class DdlHandler {
       mayAlter ? concernedNames(outline, event.schema) : [],
       signal,
     );
-    const isInstructed = operators.at(place.start).some(({ kind }) => kind !== "inject");
     const outcome = await (shards === null
       ? this.#instructed(logged, place.start, null, signal)
       : this.#sharded(shards, logged, place, signal));
     if (outline !== null && isFollowed) {
-      noteOmissions(this.#options, outline, logged, isInstructed);
+      for (const table of noteOmissions(this.#options, outline, logged, isInstructed))
+        await warnOfCascadeIntoKept(this.#options, table, signal);
       // Not left to the next checkpoint, since a repair may begin as soon as the statement counts as applied.
       await omissions.save(signal);
       await this.#restoreKeys(outline, event, signal);

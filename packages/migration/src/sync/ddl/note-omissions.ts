@@ -7,15 +7,21 @@ import { concernedNames, type PlaceName } from "./core/written-statement.ts";
 import type { DdlHandlerOptions } from "./ddl-options.ts";
 import type { LoggedDdl } from "./logged-ddl.ts";
 
-/** Call once the statement is done with. `isInstructed`: an operator has skipped or replaced it. */
-export function noteOmissions(options: DdlHandlerOptions, outline: StatementOutline, logged: LoggedDdl, isInstructed: boolean): void {
+/** Call once the statement is done with. `isInstructed`: an operator has skipped or replaced it. Returns the tables that it has kept. */
+export function noteOmissions(
+  options: DdlHandlerOptions,
+  outline: StatementOutline,
+  logged: LoggedDdl,
+  isInstructed: boolean,
+): PlaceName[] {
   const { omissions, tables, online, isMeantToKeepRows } = options;
   const all = [...exchangesOf(outline, logged.event.schema), ...renamesOf(outline, logged.event.schema)];
   // At a tool's swap, the target's table keeps its name and its rows.
   const moves = all.filter(({ from, to }) => online?.isToolRename(from.schema, from.name, to.name) !== true);
   const losing = moves.length < all.length ? [] : losingTables(options, outline, logged);
   const givenUp = givenUpNames(options, moves);
-  for (const table of isInstructed ? losing : keptByFilters(options, losing, moves, logged)) {
+  const kept = isInstructed ? losing : keptByFilters(options, losing, moves, logged);
+  for (const table of kept) {
     omissions.note(table, isInstructed ? "operator" : "filter");
     if (outline.what === "drop table" || table.name === "" || givenUp.has(keyOfPlace(table))) omissions.note(table, "dropped");
     for (const name of table.name === "" ? tables.seenIn(table.schema).names : [])
@@ -26,6 +32,7 @@ export function noteOmissions(options: DdlHandlerOptions, outline: StatementOutl
     for (const cause of omissions.causesOf(from)) if (cause !== "dropped") omissions.note(to, cause);
     if (isMeantToKeepRows(from) && !isMeantToKeepRows(to)) omissions.note(to, "inherited");
   }
+  return kept.filter(({ name }) => name !== "");
 }
 
 /** By `keyOfPlace`: those that no table has after the statement, unless a route gives the new name the same target. */

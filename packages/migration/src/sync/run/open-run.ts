@@ -7,6 +7,7 @@ import { createOnlineTables, OnlineDdl } from "../../filter/core/online-ddl.ts";
 import { selectionOf } from "../../filter/core/table-selection.ts";
 import { galeraNode } from "../../galera.ts";
 import { createCheckpointStore } from "../../target/checkpoint-store.ts";
+import { guardOwnSource } from "../../target/own-source.ts";
 import { replacedKey } from "../../target/row-warning-store.ts";
 import { openTarget } from "../../target/target.ts";
 import { nameFolding, readServerDefaults } from "../ddl/server-defaults.ts";
@@ -54,7 +55,8 @@ async function openSides({ world, config, worker, link, latest, selection = sele
   const stored = await store.load(signal);
   const foldName = nameFolding(targetDefaults);
   const { filter, router } = selection;
-  return { ...facts, source, flavor, master, server, target, targetDefaults, foldName, store, stored, filter, router };
+  const refuseOwnSource = await guardOwnSource(world, config, { source, target }, signal);
+  return { ...facts, source, flavor, master, server, target, targetDefaults, foldName, store, stored, filter, router, refuseOwnSource };
 }
 
 async function findBeginning(

@@ -90,6 +90,7 @@ async function openTables(unit: UnitParts, run: Run, { eventFilter, expressionFi
     online,
     saved: run.structures.saved,
     copy: run.placedCopy,
+    refuseOwnSource: run.refuseOwnSource,
     onWitnessed: () => latest.reader?.wake(),
   });
   latest.reader = null;
@@ -186,6 +187,7 @@ function createStatements(
       operators,
       shards,
       taskTables,
+      refuseOwnSource: run.refuseOwnSource,
       spellOut: config.collationCompatible === "strict" || differInDefaults(defaults, run.targetDefaults),
       sourceVersion: defaults.version,
       lowerCaseTableNames: defaults.lowerCaseTableNames,

@@ -27,6 +27,7 @@ import type { OnlineDdl } from "../../filter/core/online-ddl.ts";
 import { isSystemSchema, type TableFilter } from "../../filter/core/table-filter.ts";
 import type { Member, TableRef } from "../../shard/core/group.ts";
 import type { Landmark } from "../../target/checkpoint-store.ts";
+import type { RefuseOwnSource } from "../../target/own-source.ts";
 import type { PlaceName } from "../ddl/core/written-statement.ts";
 import { hasJsonTable, hasLongTimestamps } from "../ddl/server-defaults.ts";
 import type { EventPlace, LogOrder } from "../log/core/log-order.ts";
@@ -95,6 +96,7 @@ export interface TablesOptions extends PastStructuresOptions {
   /** Structures of an earlier run at the checkpoint, by `keyOf`. */
   readonly saved: ReadonlyMap<string, TableDefinition | null>;
   readonly copy: CopyWatermarks | null;
+  readonly refuseOwnSource?: RefuseOwnSource | null;
   readonly onWitnessed?: () => void;
   /** Null without `shard-mode`. */
   readonly shards: {
@@ -381,6 +383,7 @@ export class Tables {
   async #resolveWanted(map: TableMap, loggedSeconds: number, signal: AbortSignal): Promise<TableState> {
     const { router, eventFilter, expressionFilter, copy, order } = this.#options;
     const { schema, table } = map;
+    if (!eventFilter.ignoresAllRows(schema, table)) this.#options.refuseOwnSource?.(schema, table);
     const route = router.route(schema, table);
     const tracked = await this.#definitionFor(map, loggedSeconds, signal);
     const logged = tracked && withLoggedCharsets(withLoggedKinds(tracked, map), map);

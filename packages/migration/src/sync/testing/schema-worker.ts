@@ -109,6 +109,7 @@ export async function replicate(world: World, config: SubtaskConfig, history: Sc
       shadowRows: new ShadowRows(),
       operators,
       taskTables: async () => [],
+      refuseOwnSource: null,
       spellOut: false,
       collationNames: new Map(),
       timezone: "+00:00",

@@ -185,7 +185,7 @@ describe("a filter judges", () => {
   });
 
   test("no cascade, so the kept rows of a child are a warning", async () => {
-    const config = await prepare(source, target, { copied: family, logged: "TRUNCATE c" });
+    const config = await prepare(source, target, { copied: family, logged: "INSERT p VALUES (1); INSERT c VALUES (1); TRUNCATE c" });
     expect(await warningsOf({ ...config, filters: [filter("*", "truncate table")] })).toMatchObject([{ code: 26131 }]);
   });
 

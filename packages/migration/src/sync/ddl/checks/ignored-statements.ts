@@ -1,35 +1,29 @@
 /** Warnings for a statement that a filter ignores, where later changes then do something else in the target. */
-import { type DdlStatement, isUnique, type QueryEvent, quoteIdentifier, quoteTable, statementRenames, statementTables } from "@skein/mysql";
+import { type DdlStatement, isUnique, type QueryEvent, quoteIdentifier, quoteTable, statementRenames } from "@skein/mysql";
 import { dmErrors } from "../../../errors.ts";
 import { hasRows } from "../../../live/servers.ts";
 import { retiredBy } from "../../../shard/core/change.ts";
 import { bytesOf } from "../../../target/core/meta-tables.ts";
-import { isCascading } from "../../rows/core/foreign-key-roles.ts";
 import { wouldPass } from "../core/judge-statement.ts";
 import type { DdlHandlerOptions } from "../ddl-options.ts";
 
-/** The source's parents lose these children and its keys are free again, unlike the target's. */
-export async function warnOfKeptRows(
+/** The source's keys are free again, unlike the target's. */
+export async function warnOfKeptKeys(
   { tables, router, target, definitions, beforeExecute }: DdlHandlerOptions,
   statement: DdlStatement,
   event: QueryEvent,
   signal: AbortSignal,
 ): Promise<void> {
-  if (statement.kind !== "dropTables" && statement.kind !== "truncateTable") return;
-  for (const { schema = event.schema, name } of statementTables(statement)) {
-    const route = router.route(schema, name);
-    const { foreignKeys = [], indexes = [] } = (await tables.targetDefinition(route.schema, route.table, signal)) ?? {};
-    const table = quoteTable(schema, name);
-    const warn = (gap: string) => definitions.warn(`${table} ${gap}`, () => dmErrors.filterGap([table, gap]));
-    if (foreignKeys.some(({ onDelete, onUpdate }) => isCascading([onDelete, onUpdate])))
-      warn("a filter has kept its rows, but the target's foreign key still cascades the changes of their parents");
-    if (statement.kind !== "truncateTable" || !indexes.some(isUnique)) continue;
-    await beforeExecute();
-    if (await hasRows(target, bytesOf(quoteTable(route.schema, route.table)), signal))
-      warn(
-        "a filter has kept its rows from a TRUNCATE, so a new row can take the key of a kept one, which stops the task or replaces that row",
-      );
-  }
+  if (statement.kind !== "truncateTable") return;
+  const { schema = event.schema, name } = statement.table;
+  const route = router.route(schema, name);
+  if ((await tables.targetDefinition(route.schema, route.table, signal))?.indexes.some(isUnique) !== true) return;
+  await beforeExecute();
+  if (!(await hasRows(target, bytesOf(quoteTable(route.schema, route.table)), signal))) return;
+  const table = quoteTable(schema, name);
+  const gap =
+    "a filter has kept its rows from a TRUNCATE, so a new row can take the key of a kept one, which stops the task or replaces that row";
+  definitions.warn(`${table} ${gap}`, () => dmErrors.filterGap([table, gap]));
 }
 
 /** The definitions agree again once the partition with other bounds is dropped. */

@@ -421,3 +421,13 @@ test("a rebuild that brings in the rows which `where` has left out is reported",
   await synced(running, config);
   expect(await comparedWarnings(running)).toMatchObject([{ code: 36173, detail: expect.stringContaining("replaced by `d`.`n`") }]);
 });
+
+test.each(["DROP TABLE d.c", "TRUNCATE d.c"])("a cascade into the rows that `binlog skip` keeps from %s is warned of", async (skipped) => {
+  const config = await prepare(mariadb, other, { copied: family, logged: "DO 0" });
+  const running = start(config);
+  onTestFinished(running.kill);
+  await skipNext(running, config, mariadb, skipped);
+  expect(await comparedWarnings(running)).toContainEqual(
+    expect.objectContaining({ code: 26131, detail: expect.stringMatching(/`d`.`c` .* still cascades/) }),
+  );
+});

@@ -57,7 +57,7 @@ export async function checkAlterOfKeptRows(
   }
   // Rows that a filter keeps also keep their children.
   if (hasKeptRows(options, { schema, name }) || (omissions.hasFiltered && cascadesDeletes(there)))
-    await warnOfDroppedValues(options, { schema, name }, parts, there, signal);
+    await warnOfDroppedValues(options, { schema, name }, parts, signal);
 }
 
 /** Whether the task has left out a change that may have removed rows. A row filter for inserts leaves the target with fewer, not more. */
@@ -67,17 +67,17 @@ function hasKeptRows({ omissions, omitsCascades, isFiltered }: DdlHandlerOptions
 }
 
 /** An application drops a column once it has moved the values to another, and its updates do not reach the rows that only the target has. */
-async function warnOfDroppedValues(
-  { router, target, definitions, beforeExecute }: DdlHandlerOptions,
+export async function warnOfDroppedValues(
+  { tables, router, target, definitions, beforeExecute }: DdlHandlerOptions,
   table: PlaceName,
   parts: readonly DdlStatement[],
-  there: TableDefinition,
   signal: AbortSignal,
 ): Promise<void> {
   const route = router.route(table.schema, table.name);
   const changes = parts.flatMap((part) => (part.kind === "alterTable" ? part.changes : []));
-  for (const change of changes) {
-    const column = change.kind === "dropColumn" ? findColumn(there.columns, change.name) : undefined;
+  for (const change of changes.filter((each) => each.kind === "dropColumn")) {
+    const there = await tables.targetDefinition(route.schema, route.table, signal).catch(nullWhenClosed);
+    const column = findColumn(there?.columns ?? [], change.name);
     if (column === undefined || column.generated !== undefined) continue;
     const names = [quoteTable(table.schema, table.name), quoteIdentifier(column.name)] as const;
     await beforeExecute();
@@ -96,6 +96,22 @@ function roundedDigits({ eventFilter }: DdlHandlerOptions, table: PlaceName, par
   const own = ddlEventTypes(part);
   const isRepeated = wouldPass(eventFilter, table, own) && !wouldPass(eventFilter, table, [...own, decrease]);
   return isRepeated ? [{ effect: "round the digits that they have kept", condition: "TRUE" }] : [];
+}
+
+/** For a table whose rows a statement has just taken from the source's parents, but not from the target's. */
+export async function warnOfCascadeIntoKept(
+  { tables, router, target, definitions, beforeExecute }: DdlHandlerOptions,
+  { schema, name }: PlaceName,
+  signal: AbortSignal,
+): Promise<void> {
+  const route = router.route(schema, name);
+  const there = await tables.presentTargetDefinition(route.schema, route.table, signal).catch(nullWhenClosed);
+  if (there?.foreignKeys.some(({ onDelete, onUpdate }) => isCascading([onDelete, onUpdate])) !== true) return;
+  await beforeExecute();
+  if (!(await hasRows(target, bytesOf(quoteTable(route.schema, route.table)), signal))) return;
+  const table = quoteTable(schema, name);
+  const gap = "the target has kept its rows, but its foreign key still cascades the changes of their parents";
+  definitions.warn(`${table} ${gap}`, () => dmErrors.filterGap([table, gap]));
 }
 
 /** Call after a statement has run in the target. While a filter names a table's rows, the comparison of definitions says the same. */

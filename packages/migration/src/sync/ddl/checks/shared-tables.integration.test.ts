@@ -606,3 +606,35 @@ test.each(["copied", "replicated", "kept"] as const)("a shard that another sourc
   expect(await start(config, "w1", world, null, async () => [config, other]).ended).toMatchObject({ error: { code: 36140 } });
   expect(await target.sql("SELECT id FROM d.t")).toEqual([{ id: "2" }]);
 });
+
+test.each([
+  ["pessimistic", "DROP TABLE s1; ALTER TABLE s2 DROP at", true],
+  ["optimistic", "DROP TABLE s1; ALTER TABLE s2 DROP at", true],
+  ["pessimistic", onBoth("DROP at"), false],
+] as const)("shard-mode '%s': %s is reported as a loss for kept rows: %s", async (shardMode, logged, isLost) => {
+  expect((await mergedWarnings(shardMode, logged)).includes(36211)).toBe(isLost);
+});
+
+test("a cascade into the rows of a shard that has left is warned of", async () => {
+  const logged = `CREATE TABLE p (id INT PRIMARY KEY); INSERT p VALUES (1), (2);
+    ${onBoth("ADD FOREIGN KEY (id) REFERENCES p (id) ON DELETE CASCADE")}; DROP TABLE s1`;
+  expect(await mergedWarnings("pessimistic", logged)).toEqual(expect.arrayContaining([36149, 26131]));
+});
+
+test("the prechecks warn of another task that brings new tables to the same place", async () => {
+  const usual = await prepare(source, target, { copied: "CREATE TABLE a (id INT PRIMARY KEY); CREATE TABLE b LIKE a", logged: "DO 0" });
+  const listing = (key: "doTables" | "ignoreTables", table: string) => ({
+    blockAllowList: { ...usual.blockAllowList, doDbs: ["d"], [key]: [{ schema: "d", table }] },
+  });
+  const own = { ...usual, name: "own", ...listing("ignoreTables", "b") };
+  const codes = async (change: Partial<SubtaskConfig>, ofOwn: Partial<SubtaskConfig> = {}) => {
+    const { text } = await checkTask(world, [{ ...own, ...ofOwn }], { started: [{ ...usual, name: "other", ...change }] });
+    return text.match(/(?<=code=)261(?:20|54|70)/g) ?? [];
+  };
+  expect(await codes(listing("ignoreTables", "a"))).toEqual(["26170"]);
+  expect(await codes({ ...listing("ignoreTables", "a"), sourceId: "other" })).toEqual(["26170"]);
+  expect(await codes(listing("doTables", "b"))).toEqual([]);
+  expect(await codes({ ...listing("ignoreTables", "a"), routes: [{ ...plain, schemaPattern: "d", targetSchema: "e" }] })).toEqual([]);
+  const routes = [{ ...merged, schemaPattern: "d", tablePattern: "o_*" }];
+  expect(await codes({ ...listing("doTables", "b"), sourceId: "other", routes }, { routes })).toEqual(["26154"]);
+});

@@ -34,7 +34,7 @@ import { warnOfMisreadDefaults } from "../../guards/lasting-doubts.ts";
 import { withKnownKeyNames } from "../../online/core/tool-key-names.ts";
 import { onlineStatement } from "../../online/online-store.ts";
 import { checkSwap, checkTool, dropCopiedToolTable, onSwappedTable, toolAction, withToolSession } from "../../online/tool-statements.ts";
-import { warnOfKeptPartitions, warnOfKeptRows, warnOfReusedNames } from "../checks/ignored-statements.ts";
+import { warnOfKeptKeys, warnOfKeptPartitions, warnOfReusedNames } from "../checks/ignored-statements.ts";
 import { warnOfOvertakenFilters } from "../checks/overtaken-filters.ts";
 import { meetsOwnValues } from "../checks/own-values.ts";
 import { refuseDifferentValues, refuseKeyPartitions, refuseShiftedTimes } from "../checks/refused-alters.ts";
@@ -306,7 +306,7 @@ export class RebuiltDdl {
     if (withheld !== null && !isRenamedInPlace) await warnOfReusedNames(this.#options, withheld, event, signal);
     if (withheld !== null) await warnOfKeptPartitions(this.#options, withheld, event, signal);
     if (passing !== null) return await this.#real(passing, event, signal, statement);
-    if (isFiltered) await warnOfKeptRows(this.#options, statement, event, signal);
+    if (isFiltered) await warnOfKeptKeys(this.#options, statement, event, signal);
     if (isFiltered || isRenamedInPlace) return this.trackOnly(statement, event);
 
     await this.#options.beforeExecute();
