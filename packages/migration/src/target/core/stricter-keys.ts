@@ -83,6 +83,8 @@ function keepsDifferences(own: ColumnType, there: ColumnType, { source, target }
   const to = collationOf(there);
   if (to === null || !/^(?:text|bytes|fixedBytes)$/.test(typeFacts[own.name].family)) return true;
   const from = collationOf(own) ?? "binary";
+  // MySQL takes the second byte of an extended Hangul syllable for a letter, and ignores its case.
+  if (from === to && to === "euckr_korean_ci") return source === "mysql" || target === "mariadb";
   // MariaDB's 0900 collations are other names for its own, which follow a later Unicode than MySQL's, and pad a CHAR in an index.
   if (from === to) return !([source, target].includes("mariadb") && /_0900_a/.test(to)) && !isUnicodeCroatian(to);
   // 'a' and 'a ' are one value where texts are padded.
