@@ -152,6 +152,9 @@ describe.each([
     expect(await problems({ ignoreDbs: ["shop_*"] })).toEqual([expect.stringContaining("ignore-dbs has no effect beside do-dbs")]);
     expect(await problems({ doTables: [entry], ignoreTables: [entry] })).toEqual([expect.stringContaining("`shop_2`.`ord` is migrated")]);
     expect(await problems({ ignoreDbs: ["mysql"] })).toEqual([]);
+    expect(await problems({ doDbs: ["shop_2*"], ignoreDbs: ["shop_2_tmp*"] })).toEqual([
+      expect.stringContaining("`shop_2_tmp*`.`*` is migrated"),
+    ]);
     expect(await problems({ doDbs: ["shop_1", "shop_2"], doTables: [entry] })).toContainEqual(
       expect.stringContaining('"shop_1" has no entry in do-tables'),
     );

@@ -17,7 +17,7 @@ import { dmErrors } from "../errors.ts";
 import { compilePattern, isPlainName } from "../filter/core/name-pattern.ts";
 import { createOnlineTables } from "../filter/core/online-ddl.ts";
 import { createTableFilter, isSystemSchema, leftOutAsSystemTable } from "../filter/core/table-filter.ts";
-import { selectionOf } from "../filter/core/table-selection.ts";
+import { routedTables, selectionOf } from "../filter/core/table-selection.ts";
 import { mayRead } from "../live/servers.ts";
 import { tableText } from "../target/core/shown-table.ts";
 import { showCreateTable } from "../target/show-create.ts";
@@ -169,9 +169,11 @@ export async function unreadableSchemas({ subtask, connection, grants }: Source,
 /** An ignore list counts only without the do list of its kind. Names the first table that is migrated in spite of it. */
 export function overruledEntries({ subtask, tables }: Source): string[] {
   const { ignoreDbs, ignoreTables } = subtask.blockAllowList;
+  // An entry stands for the tables to come, since a wildcard matches itself.
+  const toCome = routedTables({ subtask, tables: [...ignoreDbs.map((schema) => ({ schema, table: "*" })), ...ignoreTables] });
   return Object.entries({ dbs: { ignoreDbs }, tables: { ignoreTables } }).flatMap(([kind, list]) => {
     const filter = filterOf(list, subtask);
-    const kept = tables.find(({ schema, table }) => !filter.tableAllowed(schema, table));
+    const kept = [...tables, ...toCome].find(({ schema, table }) => !filter.tableAllowed(schema, table));
     return kept === undefined
       ? []
       : `ignore-${kind} has no effect beside do-${kind}, so ${quoteTable(kept.schema, kept.table)} is migrated; narrow do-${kind}`;

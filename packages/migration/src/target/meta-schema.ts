@@ -6,6 +6,8 @@ import { codedTargetError } from "./target-errors.ts";
 
 type Server = Pick<Connection, "query">;
 
+const nameLengthMax = 64;
+
 export async function hasSchema(server: Server, schema: string, signal?: AbortSignal): Promise<boolean> {
   const sql = `SELECT 1 FROM information_schema.SCHEMATA WHERE SCHEMA_NAME = ${textLiteral(schema)}`;
   return (await server.query(sql, signal)).rows.length > 0;
@@ -26,9 +28,9 @@ export async function removeMeta(
   try {
     await using connection = await openConnection(world, endpoint, { mode: "bytes", ...(signal === undefined ? {} : { signal }) });
     if (!(await hasSchema(connection, task.metaSchema, signal))) return;
-    for (const suffix of metaTableSuffixes) {
+    // A long task name leaves no room for some suffixes, and the server refuses even to look for such a table.
+    for (const suffix of metaTableSuffixes.filter((each) => Array.from(`${task.name}_${each}`).length <= nameLengthMax))
       await connection.execute(`DROP TABLE IF EXISTS ${metaTable(task.metaSchema, task.name, suffix)}`, signal);
-    }
   } catch (error) {
     throw codedTargetError(error, "DROP TABLE of the checkpoints");
   }

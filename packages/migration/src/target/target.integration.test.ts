@@ -176,6 +176,7 @@ describe.each([
   });
 
   test("removing a task's meta leaves nothing of it", async () => {
+    await removeMeta(world, config.endpoint, { name: "the longest name that a task may have".padEnd(46, "_"), metaSchema: "dm_meta" });
     await removeMeta(world, config.endpoint, { name: "t", metaSchema: "dm_meta" });
     expect(await server.sql("SHOW TABLES FROM dm_meta")).toEqual([]);
   });
