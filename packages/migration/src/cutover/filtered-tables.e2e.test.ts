@@ -63,7 +63,7 @@ test("rows that an ignored TRUNCATE has kept survive a repair, and pass a cutove
   expect(await dmctl("cutover t --dry-run")).toContain("Verdict: ready");
 });
 
-test("a table whose extra rows a cutover has accepted does not keep it from returning", async () => {
+test("a table whose extra rows a cutover has accepted does not keep it from returning, and is still protected afterwards", async () => {
   await using migration = await startMigration();
   const { source, dmctl, updateTask } = migration;
   expect(await updateTask((task) => withFilter(task).replace("[insert]", "[truncate table]"))).toMatchObject({ result: true });
@@ -71,4 +71,7 @@ test("a table whose extra rows a cutover has accepted does not keep it from retu
   expect(await dmctl("cutover t --allow-extra", "true")).toContain("Verdict: equal");
   expect(await dmctl("cutover t --back --allow-skipped", "true")).toMatch(/`log` is not compared.*Verdict: equal/s);
   expect(await source.sql("SELECT * FROM shop.log")).toEqual([]);
+
+  expect(await updateTask()).toMatchObject({ result: true });
+  expect(await dmctl("validation repair t --all-rows")).toMatch(/`log` has extra rows.*--delete-extra.\nNo rows to repair/);
 });

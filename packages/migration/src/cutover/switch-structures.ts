@@ -8,9 +8,9 @@ import type { Server, Servers } from "../compare/servers.ts";
 import type { SubtaskConfig } from "../config/subtask-config.ts";
 import { tableKind } from "../copy/core/row-rules.ts";
 import { selectionOf } from "../filter/core/table-selection.ts";
-import { rowsIfThere } from "../live/servers.ts";
+import { hasRows } from "../live/servers.ts";
 import type { NameFolding } from "../sync/ddl/server-defaults.ts";
-import { createCheckpointTables, metaTable, metaTableOptions, textLiteral, textOf } from "../target/core/meta-tables.ts";
+import { createCheckpointTables, dropMetaTables, metaTable, metaTableOptions, textLiteral } from "../target/core/meta-tables.ts";
 
 /** Far below any server's `max_allowed_packet`. */
 const statementBytes = 500_000;
@@ -34,7 +34,7 @@ export async function setStructuresAside(
     if (definition !== undefined && tableKind(definition) !== "sequence") definitions.push({ ...definition, schema, name });
   }
   const old = servers.at(0);
-  // An aborted cutover may have left one.
+  // An earlier cutover may have left one.
   await old.pool.execute(`DROP TABLE IF EXISTS ${asideTable(config)}`, signal);
   await old.pool.execute(
     `CREATE TABLE ${asideTable(config)} (
@@ -45,34 +45,29 @@ export async function setStructuresAside(
 ) ${metaTableOptions}`,
     signal,
   );
-  const rows = definitions.map((each) => [each.schema, each.name, JSON.stringify(each)].map(textLiteral));
-  await insert(old, asideTable(config), rows, signal);
-}
-
-/** Call in place of `removeMeta`, which it runs. A repeat may find none, and leaves the worker to infer them as any incremental task does. */
-export async function startFromStructures(
-  old: Server,
-  config: SubtaskConfig,
-  removeMeta: () => Promise<void>,
-  signal: AbortSignal,
-): Promise<void> {
-  const { metaSchema, name, sourceId, meta } = config;
-  const aside = await rowsIfThere(old.pool, `SELECT cp_schema, cp_table, table_info FROM ${asideTable(config)}`, signal);
-  await removeMeta();
-  if (aside === null || meta === null) return;
-  for (const sql of createCheckpointTables(metaSchema, name)) await old.pool.execute(sql, signal);
-  const place = [textLiteral(sourceId), textLiteral(meta.binlogName), String(meta.binlogPos), textLiteral(meta.binlogGtid), "0"];
-  const rows = aside.map((row) => [...row.map(textOf).map(textLiteral), ...place]);
-  const columns = "cp_schema, cp_table, table_info, id, binlog_name, binlog_pos, binlog_gtid, is_global";
-  await insert(old, `${metaTable(metaSchema, name, "syncer_checkpoint")} (${columns})`, rows, signal);
-}
-
-async function insert({ pool }: Server, into: string, rows: readonly (readonly string[])[], signal: AbortSignal): Promise<void> {
   let values = "";
-  for (const [at, row] of rows.entries()) {
-    values += `${values === "" ? "" : ", "}(${row.join(", ")})`;
-    if (values.length < statementBytes && at < rows.length - 1) continue;
-    await pool.execute(`INSERT INTO ${into} VALUES ${values}`, signal);
+  for (const each of definitions) {
+    values += `${values === "" ? "" : ", "}(${[each.schema, each.name, JSON.stringify(each)].map(textLiteral).join(", ")})`;
+    if (values.length < statementBytes && each !== definitions.at(-1)) continue;
+    await old.pool.execute(`INSERT INTO ${asideTable(config)} VALUES ${values}`, signal);
     values = "";
   }
+}
+
+/**
+ * Replaces the records of the subtask's earlier run, and is safe to repeat until it starts. What that run has left out of the old side is
+ * still left out, so its omissions stay.
+ */
+export async function startFromStructures({ pool }: Server, config: SubtaskConfig, signal: AbortSignal): Promise<void> {
+  const { metaSchema, name, sourceId, meta } = config;
+  for (const sql of dropMetaTables(config, ["omission", "switch_structure"])) await pool.execute(sql, signal);
+  // Without them, as after a switch by an earlier version, the worker infers the structures.
+  if (meta === null || !(await hasRows(pool, asideTable(config), signal))) return;
+  for (const sql of createCheckpointTables(metaSchema, name)) await pool.execute(sql, signal);
+  const place = [textLiteral(sourceId), textLiteral(meta.binlogName), meta.binlogPos, textLiteral(meta.binlogGtid), 0];
+  await pool.execute(
+    `INSERT INTO ${metaTable(metaSchema, name, "syncer_checkpoint")} (cp_schema, cp_table, table_info, id, binlog_name, binlog_pos, binlog_gtid, is_global)
+SELECT cp_schema, cp_table, table_info, ${place.join(", ")} FROM ${asideTable(config)}`,
+    signal,
+  );
 }

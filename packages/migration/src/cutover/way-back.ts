@@ -180,7 +180,7 @@ export async function startWayBack(run: RunContext, toml: string, signal: AbortS
   const { name: task, sourceId: source } = config;
   const stage = leader.state.stages.get(source)?.get(task);
   if (stage !== "Running") {
-    await startFromStructures(servers.at(0), config, () => master.parts.removeMeta(config, signal), signal);
+    await startFromStructures(servers.at(0), config, signal);
     const subtasks = [{ source, task, toml }];
     await leader.apply(
       stage === undefined ? { kind: "addSubtasks", subtasks, stage: "Stopped", cliArgs: null } : { kind: "updateSubtasks", subtasks },

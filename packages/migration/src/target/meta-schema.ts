@@ -1,12 +1,10 @@
 /** The schema in which tasks keep their checkpoints. */
 import type { World } from "@skein/base";
 import { type Connection, type MysqlEndpoint, openConnection } from "@skein/mysql";
-import { createMetaSchema, metaTable, metaTableSuffixes, textLiteral } from "./core/meta-tables.ts";
+import { createMetaSchema, dropMetaTables, textLiteral } from "./core/meta-tables.ts";
 import { codedTargetError } from "./target-errors.ts";
 
 type Server = Pick<Connection, "query">;
-
-const nameLengthMax = 64;
 
 export async function hasSchema(server: Server, schema: string, signal?: AbortSignal): Promise<boolean> {
   const sql = `SELECT 1 FROM information_schema.SCHEMATA WHERE SCHEMA_NAME = ${textLiteral(schema)}`;
@@ -28,9 +26,7 @@ export async function removeMeta(
   try {
     await using connection = await openConnection(world, endpoint, { mode: "bytes", ...(signal === undefined ? {} : { signal }) });
     if (!(await hasSchema(connection, task.metaSchema, signal))) return;
-    // A long task name leaves no room for some suffixes, and the server refuses even to look for such a table.
-    for (const suffix of metaTableSuffixes.filter((each) => Array.from(`${task.name}_${each}`).length <= nameLengthMax))
-      await connection.execute(`DROP TABLE IF EXISTS ${metaTable(task.metaSchema, task.name, suffix)}`, signal);
+    for (const sql of dropMetaTables(task)) await connection.execute(sql, signal);
   } catch (error) {
     throw codedTargetError(error, "DROP TABLE of the checkpoints");
   }

@@ -61,6 +61,18 @@ export function metaTable(metaSchema: string, task: string, suffix: string): str
   return `${nameLiteral(metaSchema)}.${nameLiteral(`${task}_${suffix}`)}`;
 }
 
+const nameLengthMax = 64;
+
+/** A long task name leaves no room for some suffixes, and a server refuses even to look for such a table. */
+export function dropMetaTables(
+  { metaSchema, name }: { readonly metaSchema: string; readonly name: string },
+  kept: readonly (typeof metaTableSuffixes)[number][] = [],
+): string[] {
+  return metaTableSuffixes
+    .filter((suffix) => !kept.includes(suffix) && Array.from(`${name}_${suffix}`).length <= nameLengthMax)
+    .map((suffix) => `DROP TABLE IF EXISTS ${metaTable(metaSchema, name, suffix)}`);
+}
+
 export function createMetaSchema(metaSchema: string): string {
   return `CREATE DATABASE IF NOT EXISTS ${nameLiteral(metaSchema)} DEFAULT CHARACTER SET utf8mb4 COLLATE ${metaCollation}`;
 }
