@@ -27,6 +27,7 @@ import { dmErrors } from "../errors.ts";
 import { excerpt } from "../sync/core/excerpt.ts";
 import { checkAlterOfKeptRows, warnOfCascadeIntoKept, warnOfDroppedValues } from "../sync/ddl/checks/kept-rows.ts";
 import { refuseOwnValues } from "../sync/ddl/checks/refused-alters.ts";
+import { isConditional, refuseConditionalChange } from "../sync/ddl/checks/refused-drops.ts";
 import { warnOfReplacedTables } from "../sync/ddl/checks/replaced-tables.ts";
 import { withoutCounter } from "../sync/ddl/core/counter-option.ts";
 import { sessionFacts } from "../sync/ddl/core/ddl-session.ts";
@@ -49,7 +50,7 @@ import { isCreatedByTool } from "../sync/online/tool-steps.ts";
 import { checkToolValues } from "../sync/online/tool-values.ts";
 import { nullWhenClosed } from "../target/target-errors.ts";
 import { columnsWithOtherDefault, warnOfTimes } from "./column-doubts.ts";
-import { partKey } from "./core/ask.ts";
+import { isUnseen, partKey } from "./core/ask.ts";
 import { addedReferences } from "./core/cascades.ts";
 import { type Change, describeChange, dropsDuplicates, type TargetFacts } from "./core/change.ts";
 import { type Request, type Run, type StatementPlace, type TableRef, tableName } from "./core/group.ts";
@@ -429,8 +430,9 @@ export class ShardDdl {
     const { table: from, to } = part;
     // Extracted columns count too: the rows in the target have the values of the old name.
     const isMove = JSON.stringify(router.route(from.schema, from.table)) !== JSON.stringify(router.route(to.schema, to.table));
-    // MariaDB also logs the renames of views and temporary tables, which are no members.
-    const isMember = shards.member(from) !== undefined || tracker.table(from.schema, from.table) !== undefined;
+    // MariaDB also logs the renames of views and temporary tables, which are no members, even once they have asked.
+    const member = shards.member(from);
+    const isMember = (member !== undefined && !isUnseen(member)) || tracker.table(from.schema, from.table) !== undefined;
     const before = isMember
       ? await tables.track(from.schema, from.table, this.#logged.signal, { schema: to.schema, name: to.table })
       : null;
@@ -527,11 +529,15 @@ export class ShardDdl {
 
   /** As a task without shards would. */
   async #plainly({ statements }: Part, { isWhole }: Turn): Promise<DdlOutcome> {
-    const { event, replicate, signal } = this.#logged;
+    const { event, outline, replicate, signal } = this.#logged;
     const { rebuilt, steps } = this.#options;
     if (isWhole) return await replicate();
-    for (const statement of steps.isRepeat ? [] : statements)
-      await warnOfReplacedTables(this.#options, nameChangesOf(statement, event.schema), event.end, signal);
+    for (const statement of steps.isRepeat ? [] : statements) {
+      const changes = nameChangesOf(statement, event.schema);
+      if (outline !== null && isConditional(outline) && !this.#isFiltered(statement))
+        await refuseConditionalChange(this.#options, [...changes.dropped, ...changes.renames.map(({ from }) => from)], event, signal);
+      await warnOfReplacedTables(this.#options, changes, event.end, signal);
+    }
     return await rebuilt.run(statements, event, signal);
   }
 

@@ -97,15 +97,15 @@ export function isConditional({ what, ifExists, orReplace }: StatementOutline): 
   return orReplace || (ifExists && !what.startsWith("create "));
 }
 
-/** Only after a copy does the task know that the source never had these tables. */
+/** Only after a copy does the task know that the source never had these tables. With `shard-mode`, call once no shard is known to be there. */
 export async function refuseConditionalChange(
   options: DdlHandlerOptions,
   names: readonly PlaceName[],
   event: QueryEvent,
   signal: AbortSignal,
 ): Promise<void> {
-  const { tables, tracker, router, shards } = options;
-  for (const { schema, name } of shards === null ? names : []) {
+  const { tables, tracker, router } = options;
+  for (const { schema, name } of names) {
     if (tracker.table(schema, name) !== undefined || tables.wasCopiedBefore(schema, name, event.end)) continue;
     const route = router.route(schema, name);
     if ((await tables.presentTargetDefinition(route.schema, route.table, signal)) === null || !tables.seenIn(schema).isComplete) continue;

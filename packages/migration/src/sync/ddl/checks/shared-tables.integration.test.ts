@@ -638,3 +638,27 @@ test("the prechecks warn of another task that brings new tables to the same plac
   const routes = [{ ...merged, schemaPattern: "d", tablePattern: "o_*" }];
   expect(await codes({ ...listing("doTables", "b"), sourceId: "other", routes }, { routes })).toEqual(["26154"]);
 });
+
+test.each(
+  (["pessimistic", "optimistic"] as const).flatMap((shardMode) =>
+    [
+      "DROP TABLE IF EXISTS mine",
+      "DROP TABLE IF EXISTS t, mine",
+      "CREATE OR REPLACE TABLE mine (id INT)",
+      "RENAME TABLE IF EXISTS mine TO x",
+    ].map((sql) => ({ shardMode, sql })),
+  ),
+)("with shard-mode $shardMode, $sql does not take a table that only the target has", async ({ shardMode, sql }) => {
+  const usual = await prepare(source, target, {
+    prepared: "CREATE TABLE mine SELECT 1 id",
+    copied: "CREATE TABLE t SELECT 1 id",
+    logged: sql,
+  });
+  const config = { ...usual, shardMode };
+  await using reader = await openConnection(world, endpointOf(config.to), { mode: "bytes" });
+  const copy = await loadCopyState(reader, config, "mariadb", never);
+  for (let tries = 0; tries < 2; tries++) await expect(catchUp(config, world, copy)).rejects.toThrow(/36061.*the task did not write there/);
+  expect(await target.sql("SELECT id FROM d.mine")).toEqual([{ id: "1" }]);
+  await target.sql("RENAME TABLE d.mine TO d.saved");
+  await catchUp(config, world, copy);
+});
