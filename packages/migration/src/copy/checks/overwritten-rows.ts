@@ -4,6 +4,7 @@
  */
 import type { CodedError } from "@skein/base";
 import { findColumn, isIntegerType, quoteTable, type TableDefinition } from "@skein/mysql";
+import { scopeOfTask } from "../../compare/core/scope.ts";
 import { sampleRows } from "../../compare/row-comparer.ts";
 import { dmErrors } from "../../errors.ts";
 import { comparedKey, storeWarning } from "../../target/row-warning-store.ts";
@@ -20,12 +21,14 @@ export async function overwrittenRows(run: CopyRun, table: CopyTable, signal: Ab
 
 /**
  * For a task that replicates, where a unique value may also have moved to another row between two chunks. Replication compares such a table
- * whole, as it does every small one, and withdraws the warning if no row is missing.
+ * whole, as it does every small one, and withdraws the warning if no row is missing. It never compares one with filtered rows.
  */
 export async function doubtOverwrittenRows(run: CopyRun, signal: AbortSignal): Promise<void> {
   if (run.config.syncer.compareRows === false) return;
+  const { isFiltered } = scopeOfTask(run.config, { ignoresSurplus: true });
   for (const table of run.tables) {
-    const lost = table.rows > sampleRows ? await countOverwritten(run, table, signal) : 0;
+    const isUnseen = table.rows > sampleRows || (table.rows > 1 && isFiltered(table.schema, table.table));
+    const lost = isUnseen ? await countOverwritten(run, table, signal) : 0;
     const id = quoteTable(table.route.schema, table.route.table);
     const reason = `a unique key took ${lost} of the copied rows for duplicates`;
     if (lost > 0) await storeWarning(run, comparedKey(id), dmErrors.rowsInDoubt([id, reason]), signal);

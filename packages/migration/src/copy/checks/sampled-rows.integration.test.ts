@@ -3,6 +3,7 @@ import { tmpdir } from "node:os";
 import { openConnection } from "@skein/mysql";
 import { type DatabaseServer, startMariadb, startMysql } from "@skein/servers";
 import { afterAll, beforeAll, expect, test } from "vitest";
+import type { SubtaskConfig } from "../../config/subtask-config.ts";
 import { endpointOf } from "../../endpoint.ts";
 import { comparingRows, copyWith } from "../../sync/testing/history.ts";
 import { comparedWarnings, start, synced } from "../../sync/testing/running-unit.ts";
@@ -73,8 +74,8 @@ test("a load compares generated columns with the source", async () => {
 });
 
 /** The warnings about rows once replication has compared its tables. The source runs `between` after the copy, and `meanwhile` until then. */
-async function findingsOfAll(between = "DO 0", meanwhile?: string): Promise<string[]> {
-  const config = comparingRows(testSubtask(source, target, { mode: "all", meta: null }));
+async function findingsOfAll(between = "DO 0", meanwhile?: string, change: Partial<SubtaskConfig> = {}): Promise<string[]> {
+  const config = comparingRows(testSubtask(source, target, { mode: "all", meta: null, ...change }));
   await copyWith(config);
   await source.sql(between);
   await using reader = await openConnection(world, endpointOf(config.to), { mode: "bytes" });
@@ -101,6 +102,19 @@ test.each([
   // The target gets this row's value twice, as from a source that was filled with unique_checks = 0.
   await target.sql("CREATE TRIGGER d.g BEFORE INSERT ON d.t FOR EACH ROW SET NEW.u = IF(NEW.id = 21000, 21001, NEW.u)");
   expect(await findingsOfAll(between, "INSERT d.t (id) SELECT MAX(id) + 1 FROM d.t")).toEqual(expected);
+});
+
+test.each([
+  ["1", [expect.stringContaining("a unique key took 1 of the copied rows for duplicates")]],
+  ["NEW.u", []],
+])("the rows of a small table that is never compared are counted after the copy: u = %s", async (value, expected) => {
+  const create = "CREATE TABLE t (id INT PRIMARY KEY, u INT UNIQUE) CHARSET latin1";
+  await fill(
+    `${create}; INSERT t VALUES (1, 1), (2, 2)`,
+    `${create}; CREATE TRIGGER g BEFORE INSERT ON t FOR EACH ROW SET NEW.u = ${value}`,
+  );
+  const filters = [{ schemaPattern: "d", tablePattern: "t", events: ["update"], sqlPatterns: [], action: "Ignore" as const }];
+  expect(await findingsOfAll("DO 0", undefined, { filters })).toEqual(expected);
 });
 
 test("a difference stays reported while the rows that have it come and go", async () => {
