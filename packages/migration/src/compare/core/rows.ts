@@ -102,10 +102,23 @@ export function describeDifference(table: ComparedTable, whole: Difference): str
   if (source === undefined || target === undefined) return copies === 1 ? head : `${head} (${copies} copies)`;
   // A repair of the other columns may correct the generated ones too.
   const note = isOnlyComputed(table, difference) ? ", which computes it, so a repair cannot set it" : "";
-  const changes = differingColumns(table, row, target.row).map(
-    (at) => `${table.columns[at]?.name} is ${shown(row, at)} in the source and ${shown(target.row, at)} in the target${note}`,
-  );
+  const changes = differingColumns(table, row, target.row).map((at) => {
+    const [own, there] = [shown(row, at), shown(target.row, at)];
+    const where = own === there ? firstOtherBytes(row[at] ?? "", target.row[at] ?? "") : "";
+    return `${table.columns[at]?.name} is ${own} in the source and ${there} in the target${where}${note}`;
+  });
   return `${head}: ${changes.join("; ") || "values inside a JSON document have different types"}`;
+}
+
+const shownBytesMax = 8;
+
+/** For values that look alike, since they are long or since their charset has two codes for a character. */
+function firstOtherBytes(own: ByteString, there: ByteString): string {
+  let at = 0;
+  while (at < own.length && own[at] === there[at]) at++;
+  const bytes = (value: ByteString) =>
+    at < value.length ? `0x${Buffer.from(value.slice(at, at + shownBytesMax), "latin1").toString("hex")}` : "nothing";
+  return ` (from byte ${at + 1}: ${bytes(own)} and ${bytes(there)})`;
 }
 
 /** Both sides have the row, and it differs only in columns that the target computes. */

@@ -27,6 +27,18 @@ describe("the rows of a table", () => {
     return config;
   }
 
+  test.each([
+    ["VARCHAR(9) CHARSET cp932", "x'fbfc'", "x'eee0'", "(from byte 1: 0xfbfc and 0xeee0)"],
+    ["TEXT", "CONCAT(REPEAT('a', 99), 'b')", "REPEAT('a', 99)", "(from byte 100: 0x62 and nothing)"],
+  ])("show where values of %s differ that look alike", async (type, own, there, bytes) => {
+    const config = await prepare(source, target, {
+      copied: `CREATE TABLE t (id INT PRIMARY KEY, v ${type}); INSERT t VALUES (1, ${own})`,
+      logged: "DO 0",
+    });
+    await target.sql(`UPDATE d.t SET v = ${there}`);
+    expect(await warningsOf(config)).toMatchObject([{ code: 36174, detail: expect.stringContaining(`in the target ${bytes}`) }]);
+  });
+
   test("show a setting that the binlog does not record", async () => {
     const logged = `SET auto_increment_increment = 3, auto_increment_offset = 2, alter_algorithm = COPY;
       ALTER TABLE t ADD n INT AUTO_INCREMENT UNIQUE`;
