@@ -56,12 +56,12 @@ export async function checkAlterOfKeptRows(
     throw dmErrors.ddlJob([excerpt(event.sql)], new Error(`${problem}; make the change there by hand, and use \`binlog skip\``));
   }
   // Rows that a filter keeps also keep their children.
-  if (hasKeptRows(options, { schema, name }) || (omissions.hasFiltered && cascadesDeletes(there)))
+  if (omitsRemovals(options, { schema, name }) || (omissions.hasFiltered && cascadesDeletes(there)))
     await warnOfDroppedValues(options, { schema, name }, parts, signal);
 }
 
 /** Whether the task has left out a change that may have removed rows. A row filter for inserts leaves the target with fewer, not more. */
-function hasKeptRows({ omissions, omitsCascades, isFiltered }: DdlHandlerOptions, table: PlaceName): boolean {
+function omitsRemovals({ omissions, omitsCascades, isFiltered }: DdlHandlerOptions, table: PlaceName): boolean {
   const filtersOnlyInserts = isFiltered(table.schema, table.name) && !omitsCascades;
   return omissions.causesOf(table).some((cause) => cause !== "filter" || !filtersOnlyInserts);
 }

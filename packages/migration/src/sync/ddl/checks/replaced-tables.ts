@@ -16,7 +16,7 @@ import { ownColumns } from "./own-values.ts";
 const dropColumn = ["alter table", "drop column"];
 
 /** Call before the statement that ends at `end` runs in the target for the first time. Throws 36015 if a filter forbids the loss. */
-export async function warnOfReplacedTables(
+export async function checkReplacedTables(
   options: DdlHandlerOptions,
   { created, dropped, renames }: NameChanges,
   end: Position,

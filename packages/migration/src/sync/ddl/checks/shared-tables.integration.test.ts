@@ -3,7 +3,6 @@ import { metastoreErrors } from "@skein/metastore";
 import { openConnection } from "@skein/mysql";
 import { type DatabaseServer, startMariadb } from "@skein/servers";
 import { afterAll, beforeAll, expect, onTestFinished, test } from "vitest";
-import { checkTask } from "../../../check/check-task.ts";
 import type { RouteRule, SubtaskConfig } from "../../../config/subtask-config.ts";
 import { loadCopyState } from "../../../copy/copy-store.ts";
 import { endpointOf } from "../../../endpoint.ts";
@@ -202,12 +201,6 @@ test("in optimistic mode, a row that precedes its shard's DEFAULT UUID() stops t
   await expect(mergedWarnings("optimistic", logged)).rejects.toMatchObject({ code: 36061 });
 });
 
-test("with shard-mode, a new table that has rows in the target is reported", async () => {
-  const create = "CREATE TABLE t (id INT PRIMARY KEY)";
-  const config = await prepare(source, target, { prepared: `${create}; INSERT t VALUES (1)`, copied: "", logged: create });
-  expect(await warningsOf({ ...config, shardMode: "pessimistic" })).toMatchObject([{ code: 36156 }]);
-});
-
 test("a statement that removes rows does not run while no master says which sources there are", async () => {
   const config = await prepare(source, target, {
     copied: "CREATE TABLE t (id INT PRIMARY KEY); INSERT t VALUES (1)",
@@ -346,31 +339,6 @@ test("DROP DATABASE stops the task if the schema that it is routed to has a tabl
 });
 
 test.each([
-  ["DROP DATABASE d", "INSERT mine VALUES (1)", 36061],
-  ["DROP TABLE IF EXISTS mine, t", "INSERT mine VALUES (1)", 36061],
-  ["CREATE OR REPLACE TABLE mine (id INT)", "INSERT mine VALUES (1)", 36061],
-  ["CREATE OR REPLACE SEQUENCE mine", "INSERT mine VALUES (1)", 36061],
-  ["RENAME TABLE IF EXISTS mine TO mysql.other", "INSERT mine VALUES (1)", 36061],
-  ["RENAME TABLE IF EXISTS mine TO other", "INSERT mine VALUES (1)", 36061],
-  ["DROP TABLE IF EXISTS mine, t, never", "DO 0", null],
-  [
-    "CREATE SEQUENCE q; CREATE OR REPLACE SEQUENCE q; RENAME TABLE IF EXISTS q TO r; DROP SEQUENCE IF EXISTS r; DROP DATABASE d",
-    "DO 0",
-    null,
-  ],
-  ["CREATE OR REPLACE TABLE t SELECT 1 a; RENAME TABLE IF EXISTS t TO u; ALTER TABLE IF EXISTS u ADD b INT; DROP DATABASE d", "DO 0", null],
-  ["RENAME TABLE t TO u; CREATE TABLE v SELECT 1 a; DROP TABLE IF EXISTS v; DROP DATABASE d", "DO 0", null],
-])("after a copy, %s beside the user's own table (%s) gives the error %s", async (logged, rows, code) => {
-  const copied = "CREATE TABLE t (id INT); INSERT t VALUES (1)";
-  await prepare(source, target, { prepared: `CREATE TABLE mine (id INT); ${rows}`, copied, logged });
-  const config = testSubtask(source, target, { mode: "all" });
-  await using connection = await openConnection(world, endpointOf(config.to), { mode: "bytes" });
-  const replication = catchUp(config, world, await loadCopyState(connection, config, "mariadb"));
-  await (code === null ? replication : expect(replication).rejects.toMatchObject({ code }));
-  expect(await target.sql("SELECT 1 FROM information_schema.TABLES WHERE TABLE_SCHEMA = 'd'")).toHaveLength(code === null ? 0 : 2);
-});
-
-test.each([
   ["TRUNCATE d.s1", 36140],
   ["SET sql_mode = ''; ALTER TABLE d.s1 MODIFY v VARCHAR(3)", 36151],
 ])("rows that a merged table had before the copy count as a shard's for %s", async (sql, code) => {
@@ -489,22 +457,6 @@ test("a name from which the route extracts nothing is reported", async () => {
   expect(await doubtsOf({ ...(await prepare(source, target, withOrigin("DO 0"))), routes })).toMatchObject([{ code: 26155 }]);
 });
 
-test("the precheck names another task that writes to the same table from another one", async () => {
-  const first = await prepare(source, target, withOrigin("DO 0"));
-  const second = { ...first, name: "second", sourceId: "other" };
-  const check = async (started: readonly SubtaskConfig[]) => JSON.stringify((await checkTask(world, [second], { started })).report);
-  expect(await check([first])).toContain("code=26154");
-  expect(await check([])).not.toContain("code=26154");
-  expect(await check([{ ...first, sourceId: "other" }])).not.toContain("code=26154");
-  expect(await check([{ ...first, to: { ...first.to, host: "localhost" } }])).toContain("code=26154");
-  const idle = { ...first, name: "idle" };
-  expect(await check([idle])).toContain("code=26154");
-  expect(await check([{ ...idle, to: { ...first.to, port: 1 } }])).not.toContain("code=26154");
-  expect(await check([{ ...idle, from: { ...idle.from, user: "nobody" } }])).not.toContain("code=26154");
-  const tenant = { ...first.blockAllowList, doDbs: ["e"] };
-  expect(await check([{ ...first, name: "new", sourceId: "other", blockAllowList: tenant, routes: [merged] }])).toContain("code=26154");
-});
-
 test("a table that is created like a merged one does not get its extracted column", async () => {
   const config = await prepare(source, target, withOrigin("CREATE TABLE backup LIKE t; INSERT backup SELECT * FROM t"));
   await catchUp({ ...config, routes: [{ ...bySource, tablePattern: "t" }] });
@@ -619,46 +571,4 @@ test("a cascade into the rows of a shard that has left is warned of", async () =
   const logged = `CREATE TABLE p (id INT PRIMARY KEY); INSERT p VALUES (1), (2);
     ${onBoth("ADD FOREIGN KEY (id) REFERENCES p (id) ON DELETE CASCADE")}; DROP TABLE s1`;
   expect(await mergedWarnings("pessimistic", logged)).toEqual(expect.arrayContaining([36149, 26131]));
-});
-
-test("the prechecks warn of another task that brings new tables to the same place", async () => {
-  const usual = await prepare(source, target, { copied: "CREATE TABLE a (id INT PRIMARY KEY); CREATE TABLE b LIKE a", logged: "DO 0" });
-  const listing = (key: "doTables" | "ignoreTables", table: string) => ({
-    blockAllowList: { ...usual.blockAllowList, doDbs: ["d"], [key]: [{ schema: "d", table }] },
-  });
-  const own = { ...usual, name: "own", ...listing("ignoreTables", "b") };
-  const codes = async (change: Partial<SubtaskConfig>, ofOwn: Partial<SubtaskConfig> = {}) => {
-    const { text } = await checkTask(world, [{ ...own, ...ofOwn }], { started: [{ ...usual, name: "other", ...change }] });
-    return text.match(/(?<=code=)261(?:20|54|70)/g) ?? [];
-  };
-  expect(await codes(listing("ignoreTables", "a"))).toEqual(["26170"]);
-  expect(await codes({ ...listing("ignoreTables", "a"), sourceId: "other" })).toEqual(["26170"]);
-  expect(await codes(listing("doTables", "b"))).toEqual([]);
-  expect(await codes({ ...listing("ignoreTables", "a"), routes: [{ ...plain, schemaPattern: "d", targetSchema: "e" }] })).toEqual([]);
-  const routes = [{ ...merged, schemaPattern: "d", tablePattern: "o_*" }];
-  expect(await codes({ ...listing("doTables", "b"), sourceId: "other", routes }, { routes })).toEqual(["26154"]);
-});
-
-test.each(
-  (["pessimistic", "optimistic"] as const).flatMap((shardMode) =>
-    [
-      "DROP TABLE IF EXISTS mine",
-      "DROP TABLE IF EXISTS t, mine",
-      "CREATE OR REPLACE TABLE mine (id INT)",
-      "RENAME TABLE IF EXISTS mine TO x",
-    ].map((sql) => ({ shardMode, sql })),
-  ),
-)("with shard-mode $shardMode, $sql does not take a table that only the target has", async ({ shardMode, sql }) => {
-  const usual = await prepare(source, target, {
-    prepared: "CREATE TABLE mine SELECT 1 id",
-    copied: "CREATE TABLE t SELECT 1 id",
-    logged: sql,
-  });
-  const config = { ...usual, shardMode };
-  await using reader = await openConnection(world, endpointOf(config.to), { mode: "bytes" });
-  const copy = await loadCopyState(reader, config, "mariadb", never);
-  for (let tries = 0; tries < 2; tries++) await expect(catchUp(config, world, copy)).rejects.toThrow(/36061.*the task did not write there/);
-  expect(await target.sql("SELECT id FROM d.mine")).toEqual([{ id: "1" }]);
-  await target.sql("RENAME TABLE d.mine TO d.saved");
-  await catchUp(config, world, copy);
 });

@@ -26,7 +26,7 @@ import { sessionFacts } from "../core/ddl-session.ts";
 import type { Rename } from "../core/rename-evidence.ts";
 import type { PlaceName } from "../core/written-statement.ts";
 import type { DdlHandlerOptions } from "../ddl-options.ts";
-import { type LoggedDdl, passingParts } from "../logged-ddl.ts";
+import { passingParts } from "../logged-ddl.ts";
 import { refuseDropOfStrangers } from "./refused-drops.ts";
 
 /** Throws 36140 if the statement would take the rows of another source table with it. */
@@ -96,11 +96,9 @@ export async function refuseSharedAlter(
 }
 
 /** A table that the source creates may have rows in the target already, as after a trial run or a DROP that a filter ignored. */
-export async function warnOfLeftovers(options: DdlHandlerOptions, logged: LoggedDdl, table: PlaceName, signal: AbortSignal): Promise<void> {
+export async function warnOfLeftovers(options: DdlHandlerOptions, table: PlaceName, event: QueryEvent, signal: AbortSignal): Promise<void> {
   const { tables, router, target, definitions } = options;
-  const { outline, event } = logged;
-  if (outline?.what.startsWith("create table") !== true || !tables.isWanted(table.schema, table.name)) return;
-  if (logged.unfiltered([table]).length === 0 || (outline.orReplace && logged.isLetPass())) return;
+  if (!tables.isWanted(table.schema, table.name)) return;
   const route = router.route(table.schema, table.name);
   if ((await tables.targetDefinition(route.schema, route.table, signal).catch(nullWhenClosed)) === null) return;
   const name = tableName(route);

@@ -1,0 +1,83 @@
+import { openConnection } from "@skein/mysql";
+import { type DatabaseServer, startMariadb } from "@skein/servers";
+import { afterAll, beforeAll, expect, test } from "vitest";
+import { loadCopyState } from "../../../copy/copy-store.ts";
+import { endpointOf } from "../../../endpoint.ts";
+import { testSubtask } from "../../../testing/subtask.ts";
+import { catchUp, doubtsOf, prepare, warningsOf } from "../../testing/history.ts";
+import { never, world } from "../../testing/running-unit.ts";
+
+const servers = new AsyncDisposableStack();
+let source: DatabaseServer;
+let target: DatabaseServer;
+beforeAll(async () => {
+  const own = (server: DatabaseServer) => servers.use(server);
+  [source, target] = await Promise.all([startMariadb(world).then(own), startMariadb(world).then(own)]);
+});
+afterAll(() => servers.disposeAsync());
+
+test.each([
+  ["DROP DATABASE d", "INSERT mine VALUES (1)", 36061],
+  ["DROP TABLE IF EXISTS mine, t", "INSERT mine VALUES (1)", 36061],
+  ["CREATE OR REPLACE TABLE mine (id INT)", "INSERT mine VALUES (1)", 36061],
+  ["CREATE OR REPLACE SEQUENCE mine", "INSERT mine VALUES (1)", 36061],
+  ["RENAME TABLE IF EXISTS mine TO mysql.other", "INSERT mine VALUES (1)", 36061],
+  ["RENAME TABLE IF EXISTS mine TO other", "INSERT mine VALUES (1)", 36061],
+  ["DROP TABLE IF EXISTS mine, t, never", "DO 0", null],
+  [
+    "CREATE SEQUENCE q; CREATE OR REPLACE SEQUENCE q; RENAME TABLE IF EXISTS q TO r; DROP SEQUENCE IF EXISTS r; DROP DATABASE d",
+    "DO 0",
+    null,
+  ],
+  ["CREATE OR REPLACE TABLE t SELECT 1 a; RENAME TABLE IF EXISTS t TO u; ALTER TABLE IF EXISTS u ADD b INT; DROP DATABASE d", "DO 0", null],
+  ["RENAME TABLE t TO u; CREATE TABLE v SELECT 1 a; DROP TABLE IF EXISTS v; DROP DATABASE d", "DO 0", null],
+])("after a copy, %s beside the user's own table (%s) gives the error %s", async (logged, rows, code) => {
+  const copied = "CREATE TABLE t (id INT); INSERT t VALUES (1)";
+  await prepare(source, target, { prepared: `CREATE TABLE mine (id INT); ${rows}`, copied, logged });
+  const config = testSubtask(source, target, { mode: "all" });
+  await using connection = await openConnection(world, endpointOf(config.to), { mode: "bytes" });
+  const replication = catchUp(config, world, await loadCopyState(connection, config, "mariadb"));
+  await (code === null ? replication : expect(replication).rejects.toMatchObject({ code }));
+  expect(await target.sql("SELECT 1 FROM information_schema.TABLES WHERE TABLE_SCHEMA = 'd'")).toHaveLength(code === null ? 0 : 2);
+});
+
+test.each(
+  (["pessimistic", "optimistic"] as const).flatMap((shardMode) =>
+    [
+      "DROP TABLE IF EXISTS mine",
+      "DROP TABLE IF EXISTS t, mine",
+      "CREATE OR REPLACE TABLE mine (id INT)",
+      "RENAME TABLE IF EXISTS mine TO x",
+    ].map((sql) => ({ shardMode, sql })),
+  ),
+)("with shard-mode $shardMode, $sql does not take a table that only the target has", async ({ shardMode, sql }) => {
+  const usual = await prepare(source, target, {
+    prepared: "CREATE TABLE mine SELECT 1 id",
+    copied: "CREATE TABLE t SELECT 1 id",
+    logged: sql,
+  });
+  const config = { ...usual, shardMode };
+  await using reader = await openConnection(world, endpointOf(config.to), { mode: "bytes" });
+  const copy = await loadCopyState(reader, config, "mariadb", never);
+  for (let tries = 0; tries < 2; tries++) await expect(catchUp(config, world, copy)).rejects.toThrow(/36061.*the task did not write there/);
+  expect(await target.sql("SELECT id FROM d.mine")).toEqual([{ id: "1" }]);
+  await target.sql("RENAME TABLE d.mine TO d.saved");
+  await catchUp(config, world, copy);
+});
+
+test("with shard-mode, a new table that has rows in the target is reported", async () => {
+  const create = "CREATE TABLE t (id INT PRIMARY KEY)";
+  const config = await prepare(source, target, { prepared: `${create}; INSERT t VALUES (1)`, copied: "", logged: create });
+  expect(await warningsOf({ ...config, shardMode: "pessimistic" })).toMatchObject([{ code: 36156 }]);
+});
+
+test.each(["", "pessimistic", "optimistic"] as const)(
+  "with shard-mode '%s', the rows that a filter keeps from CREATE OR REPLACE are reported",
+  async (shardMode) => {
+    const logged = "INSERT t VALUES (1); DROP TABLE t; CREATE OR REPLACE TABLE t (id INT PRIMARY KEY)";
+    const config = await prepare(source, target, { copied: "CREATE TABLE t (id INT PRIMARY KEY)", logged });
+    const filters = [{ schemaPattern: "d", tablePattern: "t", events: ["drop table"], sqlPatterns: [], action: "Ignore" as const }];
+    expect((await doubtsOf({ ...config, shardMode, filters })).map(({ code }) => code)).toContain(36156);
+    expect(await target.sql("SELECT id FROM d.t")).toEqual([{ id: "1" }]);
+  },
+);
