@@ -13,6 +13,7 @@ import { dmErrors } from "../errors.ts";
 import { routedTables } from "../filter/core/table-selection.ts";
 import { nameFolding, readServerDefaults } from "../sync/ddl/server-defaults.ts";
 import { hasStartPosition } from "../sync/log/start-point.ts";
+import { isOwnSource, ownSourceFaults } from "../target/own-source.ts";
 import { isDenied, isMissingTable } from "../target/target-errors.ts";
 import { readBinlogFilter } from "./binlog-filter.ts";
 import { lackingForCopy } from "./core/copy-privileges.ts";
@@ -32,7 +33,6 @@ import { autoIncrementProblems, shardProblems } from "./core/structure.ts";
 import { untestedVersion } from "./core/tested-versions.ts";
 import { dumperProblems, unevenSelection } from "./dumper-settings.ts";
 import { nativeReplicationRisks } from "./native-replication.ts";
-import { ownSourceFaults } from "./own-source.ts";
 import { ownSqlProblems } from "./own-sql.ts";
 import { failedStatementRisks, replicatedChangeProblems } from "./replicated-changes.ts";
 import { findLoops } from "./replication-loops.ts";
@@ -441,7 +441,10 @@ function structureItems(
         const former = continues ? started.filter(({ name }) => name === first.subtask.name) : [];
         const replicates = doesSync(first.subtask);
         const targetDefaults = await readServerDefaults(target, signal);
-        const problems = await structureProblems(sources, target, { isFresh, continues, replicates, former, targetDefaults }, signal);
+        const within = new Set<Source>();
+        for (const source of sources) if (await isOwnSource(world, { source: source.connection, target }, signal)) within.add(source);
+        const start = { isFresh, continues, replicates, former, targetDefaults, within };
+        const problems = await structureProblems(sources, target, start, signal);
         for (const [name, { length }] of shardMode === "" && doesSync(first.subtask) ? groups : [])
           if (length > 1)
             problems.push(...warn(`${length} tables are merged into ${name}: without \`shard-mode\`, a schema change of one affects all`));
@@ -455,7 +458,7 @@ function structureItems(
         for (const source of sources) {
           const { subtask, connection } = source;
           const loops = await findLoops(world, source, target, started.filter(doesSync), stopped.filter(doesSync), signal);
-          const faults = [...(await ownSourceFaults(world, source, target, signal)), ...loops.faults];
+          const faults = [...(within.has(source) ? ownSourceFaults(source) : []), ...loops.faults];
           problems.unshift(...faults.flatMap(({ message }) => fail(message)));
           ofTask.unshift(...loops.risks);
           if (subtask.mode !== "dump") ofTask.unshift(...(await nativeReplicationRisks(subtask.sourceId, connection, target, signal)));

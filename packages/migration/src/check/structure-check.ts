@@ -61,12 +61,14 @@ interface Start {
   /** Its started subtasks, if it is updated. */
   readonly former: readonly SubtaskConfig[];
   readonly targetDefaults: ServerDefaults;
+  /** The sources whose server is the target. */
+  readonly within: ReadonlySet<Source>;
 }
 
 export async function structureProblems(
   sources: readonly Source[],
   target: Connection,
-  { isFresh, continues, replicates, former, targetDefaults }: Start,
+  { isFresh, continues, replicates, former, targetDefaults, within }: Start,
   signal: AbortSignal,
 ): Promise<CheckProblem[]> {
   const problems: CheckProblem[] = [];
@@ -127,6 +129,7 @@ export async function structureProblems(
       target,
       logsCascades: { source: hasCascades, target: targetLogsCascades },
       definitionOf,
+      routesWithin: within.has(source) && subtask.mode !== "dump" ? selection.router : null,
       replication: replicates ? { isMigrated, cascadesUpdates: (table: string) => updating.has(table), filterRisks } : null,
     };
     const keys: OrderedKey[] = [];

@@ -2,8 +2,10 @@
 
 import type { CodedError } from "@skein/base";
 import { type Connection, type ForeignKeyDefinition, quoteTable, type TableDefinition } from "@skein/mysql";
+import type { Router } from "../filter/core/router.ts";
 import { losesJsonTypes } from "../sync/ddl/server-defaults.ts";
 import { isCascading } from "../sync/rows/core/foreign-key-roles.ts";
+import { liveParentRisks } from "../target/own-source.ts";
 import type { FilterRisks } from "./core/filter-risks.ts";
 import { regexRisks, unloggedRisks, versionRisks } from "./core/generated-risks.ts";
 import {
@@ -26,6 +28,8 @@ export interface Migration {
   readonly logsCascades: Readonly<Record<"source" | "target", boolean>>;
   /** Of another source table; null if it is not known. */
   readonly definitionOf: (schema: string, table: string) => TableDefinition | null;
+  /** The routes, if the target is the source's own server. */
+  readonly routesWithin: Router | null;
   /** Null for a task that does not replicate. */
   readonly replication: Replication | null;
 }
@@ -44,13 +48,14 @@ export async function tableRisks(
   migration: Migration,
   signal: AbortSignal,
 ): Promise<CodedError[]> {
-  const { source, target, replication } = migration;
+  const { source, target, routesWithin, replication } = migration;
   return [
     ...(await definitionRisks(own, there, source.flavor, target, signal)),
     ...versionRisks(own, there, source, target),
     ...(losesJsonTypes(source, target) ? jsonRisks(own, there) : []),
     ...otherCascadeRisks(own, there, migration),
     ...(replication === null ? [] : replicationRisks(own, there, migration, replication)),
+    ...(routesWithin === null ? [] : liveParentRisks(own, there, routesWithin)),
     ...(there === null ? [] : await missingParentRisks(target, own, keysToOutside(own, migration), there, signal)),
   ];
 }

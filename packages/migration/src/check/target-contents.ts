@@ -9,6 +9,7 @@ import { dmErrors } from "../errors.ts";
 import type { Route } from "../filter/core/router.ts";
 import { routedTables, selectionOf } from "../filter/core/table-selection.ts";
 import { splitTables } from "../live/core/scopes.ts";
+import { recordedTables } from "../live/recorded-tables.ts";
 import { loadScopes } from "../live/saved-scopes.ts";
 import { globalCheckpoint, hasRows, metaName } from "../live/servers.ts";
 import { type TableRef, tableName } from "../shard/core/group.ts";
@@ -295,17 +296,14 @@ const namedTargets = ({ routes }: SubtaskConfig): string[] =>
 
 /** Quoted, in the target: where a table with any new name goes if it is created beside one of these. A wildcard matches itself. */
 function schemasForNewTables({ subtask, tables }: { readonly subtask: SubtaskConfig; readonly tables: readonly TableRef[] }): string[] {
-  const schemas = new Set(doesSync(subtask) ? tables.map(({ schema }) => schema).filter((schema) => schema !== "") : []);
+  const schemas = new Set(doesSync(subtask) ? tables.map(({ schema }) => schema) : []);
   const routed = routedTables({ subtask, tables: [...schemas].map((schema) => ({ schema, table: "*" })) });
   return routed.flatMap(({ route }) => (route.table === "*" ? quoteIdentifier(route.schema) : []));
 }
 
 /** The source's tables that a subtask has copied or replicates, and perhaps others beside them. */
 async function tablesOfTask(world: World, subtask: SubtaskConfig, target: Connection, signal: AbortSignal): Promise<TableRef[]> {
-  const select = (suffix: string) =>
-    rowsOrNone(target, `SELECT cp_schema, cp_table FROM ${metaName(subtask, suffix)} WHERE id = ${quoteText(subtask.sourceId)}`, signal);
-  const rows = [...(await select("copy_table")), ...(await select("syncer_checkpoint"))];
-  const recorded = rows.map(([schema, table]) => ({ schema: schema ?? "", table: table ?? "" }));
+  const recorded = await recordedTables(target, "text", subtask, signal).catch(noneIfRefused);
   // Without a copy, a table is on record only once it has changed.
   const isOnRecord = subtask.mode !== "incremental" && recorded.length > 0;
   return isOnRecord || subtask.mode === "dump" ? recorded : [...recorded, ...(await presentTables(world, subtask, signal))];
@@ -338,12 +336,12 @@ async function hasRowsIfTold(server: Connection, table: string, signal: AbortSig
   }
 }
 
+function rowsOrNone(target: Server, sql: string, signal: AbortSignal) {
+  return target.query(sql, signal).then(({ rows }) => rows, noneIfRefused);
+}
+
 /** Missing privileges are another check's subject. */
-async function rowsOrNone(target: Server, sql: string, signal: AbortSignal) {
-  try {
-    return (await target.query(sql, signal)).rows;
-  } catch (error) {
-    if (refusalIn(error) !== null) return [];
-    throw error;
-  }
+function noneIfRefused(error: unknown): never[] {
+  if (refusalIn(error) !== null) return [];
+  throw error;
 }

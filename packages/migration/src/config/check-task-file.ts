@@ -3,6 +3,7 @@ import { isDeepStrictEqual } from "node:util";
 import { parseExtraArguments } from "../copy/core/extra-args.ts";
 import { dmErrors } from "../errors.ts";
 import { createOnlineTables } from "../filter/core/online-ddl.ts";
+import { nameLengthMax } from "../target/core/meta-tables.ts";
 import { checkAllowList, checkEventFilter, checkExpression, checkRoute } from "./check-rules.ts";
 import { checkingItems, checkingItemsText } from "./checking-items.ts";
 import { at } from "./place.ts";
@@ -12,8 +13,8 @@ import { type TaskShape, taskKeys } from "./task-keys.ts";
 import { allowListName, allowLists } from "./task-parts.ts";
 import { checkTimezone } from "./timezone.ts";
 
-/** The checkpoint table `<task>_syncer_checkpoint` needs a name, and a server's names have 64 characters. */
-const taskNameLengthMax = 64 - "_syncer_checkpoint".length;
+/** The checkpoint table `<task>_syncer_checkpoint` needs a name that a server accepts. */
+const taskNameLengthMax = nameLengthMax - "_syncer_checkpoint".length;
 
 /** Every name in an instance must refer to a block; `taskParts` relies on this. */
 export function checkTaskFile(shape: TaskShape): void {

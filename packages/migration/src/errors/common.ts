@@ -352,6 +352,12 @@ export const commonErrors = {
       `task ${task} brings new tables to ${schema} too, so one that is created later may get its changes twice, or lose its rows to the other task's statements`,
     "No action is needed if no tables are created there. Otherwise please list the tables of one task in `do-tables`, or put both into one task.",
   ),
+  liveParent: check(
+    26171,
+    (child: string, parent: string) =>
+      `the target is the source's own server, so a foreign key of ${child} references the source's ${parent}, and may refuse the application's changes there`,
+    "Please migrate and route the parent table too, or drop that foreign key in the target until you switch over.",
+  ),
   emptyExtract: check(
     26155,
     (table: string, column: string) => `the route extracts no value from the name of ${table}, so its rows get an empty ${column}`,

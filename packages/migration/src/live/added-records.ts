@@ -6,14 +6,15 @@ import { dmErrors } from "../errors.ts";
 import { withComparisonFactsOf } from "../target/checkpoint-store.ts";
 import { metaTable, textLiteral, textOf } from "../target/core/meta-tables.ts";
 import type { Split } from "./core/scopes.ts";
+import { recordedTables } from "./recorded-tables.ts";
 import { addedIdPrefix, type SavedScope } from "./saved-scopes.ts";
 import { metaName, rowsIfThere } from "./servers.ts";
-import { recordedTables, type Servers, surveyAdded, tablesOf } from "./survey.ts";
+import { type Servers, surveyAdded, tablesOf } from "./survey.ts";
 
 /** A copy that starts a table again clears its target table, unless another id is registered as writing to it. */
 export async function prepareCopy(servers: Servers, split: Split, id: string): Promise<void> {
   const { target, config, signal } = servers;
-  if ((await recordedTables(servers)).some((each) => each.id === id)) return;
+  if ((await recordedTables(target, "text", config, signal)).some((each) => each.id === id)) return;
   // A task that was cut back, or began as an incremental one, has no records of a copy.
   for (const sql of createCopyTables(config)) await target.execute(textOf(sql), signal);
   const writers = metaName(config, "copy_target");
@@ -33,7 +34,9 @@ export async function prepareCopy(servers: Servers, split: Split, id: string): P
 /** One transaction for a Target, to run when both streams have stopped at the same position. Throws 38156. */
 export async function handOverStatements(servers: Servers, split: Split, id: string, former: readonly SavedScope[]): Promise<string[]> {
   const { config, target, signal } = servers;
-  const records = (await recordedTables(servers)).filter(({ schema, table }) => split.added.filter.tableAllowed(schema, table));
+  const records = (await recordedTables(target, "text", config, signal)).filter(({ schema, table }) =>
+    split.added.filter.tableAllowed(schema, table),
+  );
   // The other stream may have replicated a DROP DATABASE later than this one recreated the table.
   const written = new Set(records.filter((each) => each.id === id).map(({ schema, table }) => quoteTable(schema, table)));
   for (const { from, to } of await tablesOf(servers, split.added))

@@ -7,6 +7,7 @@ import type { Route } from "../filter/core/router.ts";
 import type { TableSelection } from "../filter/core/table-selection.ts";
 import { isCascading } from "../sync/rows/core/foreign-key-roles.ts";
 import type { Split } from "./core/scopes.ts";
+import { ownIds, recordedTables } from "./recorded-tables.ts";
 import { addedIdPrefix } from "./saved-scopes.ts";
 import { globalCheckpoint, hasRows, metaName, rowsIfThere } from "./servers.ts";
 
@@ -35,18 +36,6 @@ export async function tablesOf({ source, signal }: Servers, { filter, router }: 
   });
 }
 
-/** The source's tables that the meta tables know, each with the id under which they do. */
-export async function recordedTables({ target, config, signal }: Servers) {
-  const of = (suffix: string) =>
-    rowsIfThere(
-      target,
-      `SELECT id, cp_schema, cp_table FROM ${metaName(config, suffix)} WHERE cp_table <> '' AND ${ownIds(config)}`,
-      signal,
-    );
-  const rows = [...((await of("syncer_checkpoint")) ?? []), ...((await of("copy_table")) ?? [])];
-  return rows.map(([id = "", schema = "", table = ""]) => ({ id, schema, table }));
-}
-
 const finishFirst =
   "The previous change of the task is still adding it. Please keep that file until `synced` is true, and then make this change. Or remove its rows from the target.";
 
@@ -55,7 +44,7 @@ export async function surveyAdded(servers: Servers, split: Split): Promise<(Rout
   await refuseCascades(servers, split);
   const keptTargets = new Set((await tablesOf(servers, split.kept)).map(({ to }) => to));
   const added = (await tablesOf(servers, split.added)).map((table) => ({ ...table, isShared: keptTargets.has(table.to) }));
-  const records = await recordedTables(servers);
+  const records = await recordedTables(servers.target, "text", servers.config, servers.signal);
   const namesOf = (some: typeof records) => new Set(some.map(({ schema, table }) => quoteTable(schema, table)));
   const migratedBefore = namesOf(records);
   const prefix = addedIdPrefix(servers.config);
@@ -73,8 +62,6 @@ export async function surveyAdded(servers: Servers, split: Split): Promise<(Rout
 
 export const hasCheckpoint = ({ target, config, signal }: Servers, id: string): Promise<boolean> =>
   hasRows(target, globalCheckpoint(config, id), signal);
-
-const ownIds = (config: SubtaskConfig) => `(id = ${quoteText(config.sourceId)} OR id LIKE '${addedIdPrefix(config)}%')`;
 
 function hasOtherSource({ target, config, signal }: Servers, { schema, table }: Route): Promise<boolean> {
   const place = `target_schema = ${quoteText(schema)} AND target_table = ${quoteText(table)}`;

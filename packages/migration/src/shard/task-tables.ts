@@ -5,8 +5,7 @@ import type { SubtaskConfig } from "../config/subtask-config.ts";
 import { listTables, openSource } from "../copy/source/source.ts";
 import { dmErrors } from "../errors.ts";
 import { routedTables, selectionOf } from "../filter/core/table-selection.ts";
-import { rowsIfThere } from "../live/servers.ts";
-import { metaTable, textLiteral, textOf } from "../target/core/meta-tables.ts";
+import { recordedTables } from "../live/recorded-tables.ts";
 import { droppedTables } from "../target/core/omission.ts";
 import { listOmissions } from "../target/omission-store.ts";
 import type { Target } from "../target/target.ts";
@@ -37,7 +36,7 @@ export async function readTaskTables(
   const tables: TaskTable[][] = [];
   for (const subtask of [config, ...others]) {
     await using connection = await openSource(world, subtask.from, signal);
-    const recorded = subtask === config || config.shardMode !== "" ? [] : await recordedTables(target, config, subtask.sourceId, signal);
+    const recorded = subtask === config || config.shardMode !== "" ? [] : await knownTables(target, subtask, signal);
     const named = new Map([...recorded, ...(await listTables(connection, signal))].map((each) => [tableName(each), each]));
     const shards = routedTables({ subtask, tables: [...named.values()] });
     tables.push(shards.map((shard) => ({ ...shard, source: subtask.sourceId, isOwnSource: subtask === config })));
@@ -45,16 +44,10 @@ export async function readTaskTables(
   return tables.flat();
 }
 
-/** Those that the source's copy has brought, that its checkpoint has a structure for, or that were kept when it dropped them. */
-async function recordedTables(target: Pick<Target, "query">, config: SubtaskConfig, sourceId: string, signal: AbortSignal) {
-  const tables: TableRef[] = [];
-  for (const records of ["copy_table", "syncer_checkpoint"]) {
-    const from = `${metaTable(config.metaSchema, config.name, records)} WHERE id = ${textLiteral(sourceId)} AND cp_table <> ''`;
-    for (const [schema = "", table = ""] of (await rowsIfThere(target, `SELECT cp_schema, cp_table FROM ${from}`, signal)) ?? [])
-      tables.push({ schema: textOf(schema), table: textOf(table) });
-  }
-  const dropped = droppedTables(await listOmissions(target, { ...config, sourceId }, signal));
-  return [...tables, ...dropped.map(({ schema, name }) => ({ schema, table: name }))];
+/** Those on record, and those that were kept when the source dropped them. */
+async function knownTables(target: Pick<Target, "query">, subtask: SubtaskConfig, signal: AbortSignal): Promise<TableRef[]> {
+  const dropped = droppedTables(await listOmissions(target, subtask, signal)).map(({ schema, name }) => ({ schema, table: name }));
+  return [...(await recordedTables(target, "bytes", subtask, signal)), ...dropped];
 }
 
 /** Of the tables that were taken out of the task, those that a route has merged into another. Their rows are still there. */

@@ -45,6 +45,8 @@ import { watchTarget } from "./watch-target.ts";
 export interface Replication extends TargetNames {
   readonly target: Target;
   readonly filter: TableFilter;
+  /** The target is the source's own server. */
+  readonly isOwnSource: boolean;
   /** Other sources may write to the same schemas. */
   readonly sharesSchemas: (signal: AbortSignal) => Promise<boolean>;
   readonly tables: Pick<Tables, "isWanted" | "hasLoggedCascades" | "witness" | "forgetWitnessed">;
@@ -251,6 +253,7 @@ export class DefinitionGuard {
       target,
       logsCascades: { source: hasCascades, target: targetLogsCascades },
       definitionOf: replication.tracked,
+      routesWithin: replication.isOwnSource ? replication.router : null,
       replication: {
         isMigrated: (schema, table) => replication.tables.isWanted(schema, table),
         cascadesUpdates: (table) => this.#keys.cascadesUpdates(table),

@@ -24,7 +24,7 @@ import { watchReplicas } from "./watch-replicas.ts";
 
 export interface GuardedRun
   extends Pick<RowGuardOptions, "subtasks" | "pace" | "target" | "router" | "isMeantToKeepRows" | "filterEffects">,
-    Pick<Replication, "filter" | "foldName"> {
+    Pick<Replication, "filter" | "foldName" | "isOwnSource"> {
   readonly link: SourceLink;
   readonly flavor: "mysql" | "mariadb";
   readonly tables: Tables;
@@ -87,11 +87,13 @@ export class Guards {
     ];
   }
 
-  #replication({ target, filter, router, foldName, tables, shards, subtasks, eventFilter, hasApplied }: GuardedRun): Replication {
+  #replication(run: GuardedRun): Replication {
+    const { target, filter, isOwnSource, router, foldName, tables, shards, subtasks, eventFilter, hasApplied } = run;
     const { config } = this.#task;
     return {
       target,
       filter,
+      isOwnSource,
       router,
       foldName,
       tables,

@@ -36,7 +36,8 @@ export async function replicate(unit: UnitParts, options: StartOptions, signal: 
   await checkpointStart(unit, run, pipeline);
 
   const hasApplied = (end: Position) => order.reaches(appliedOf(latest) ?? run.start, end);
-  const watchers = [...runLog.watchers(pipeline), ...guards.begin({ ...run, ...pipeline, link, subtasks, pace, hasApplied })];
+  const guarded = { ...run, ...pipeline, link, subtasks, pace, hasApplied, isOwnSource: run.refuseOwnSource !== null };
+  const watchers = [...runLog.watchers(pipeline), ...guards.begin(guarded)];
   const parts = { ...pipeline, clock: world.clock, log, order, target, reader, warnings, progress, sourceEnd: master };
   const wasStopped = await followStream(parts, watchers, signal);
 

@@ -61,7 +61,7 @@ export function metaTable(metaSchema: string, task: string, suffix: string): str
   return `${nameLiteral(metaSchema)}.${nameLiteral(`${task}_${suffix}`)}`;
 }
 
-const nameLengthMax = 64;
+export const nameLengthMax = 64;
 
 /** A long task name leaves no room for some suffixes, and a server refuses even to look for such a table. */
 export function dropMetaTables(
