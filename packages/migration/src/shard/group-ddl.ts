@@ -21,7 +21,7 @@ import { dmErrors } from "../errors.ts";
 import { excerpt } from "../sync/core/excerpt.ts";
 import { checkAlterOfKeptRows, warnOfCascadeIntoKept, warnOfDroppedValues } from "../sync/ddl/checks/kept-rows.ts";
 import { refuseOwnValues } from "../sync/ddl/checks/refused-alters.ts";
-import { isConditional, refuseConditionalChange } from "../sync/ddl/checks/refused-drops.ts";
+import { isConditional, refuseConditionalChange, refuseRenameOfView } from "../sync/ddl/checks/refused-drops.ts";
 import { checkReplacedTables } from "../sync/ddl/checks/replaced-tables.ts";
 import { warnOfLeftovers } from "../sync/ddl/checks/shared-tables.ts";
 import { withoutCounter } from "../sync/ddl/core/counter-option.ts";
@@ -318,10 +318,12 @@ export class GroupDdl {
     if (isWhole) return await replicate();
     for (const statement of steps.isRepeat ? [] : statements) {
       const changes = nameChangesOf(statement, event.schema);
-      if (outline !== null && isConditional(outline) && !this.isFiltered(statement))
+      const isPassed = !this.isFiltered(statement);
+      if (isPassed) await refuseRenameOfView(this.#options, changes.renames, event, signal);
+      if (isPassed && outline !== null && isConditional(outline))
         await refuseConditionalChange(this.#options, [...changes.dropped, ...changes.renames.map(({ from }) => from)], event, signal);
       await checkReplacedTables(this.#options, changes, event.end, signal);
-      for (const table of changes.created) if (!this.isFiltered(statement)) await warnOfLeftovers(this.#options, table, event, signal);
+      for (const table of isPassed ? changes.created : []) await warnOfLeftovers(this.#options, table, event, signal);
     }
     return await rebuilt.run(statements, event, signal);
   }

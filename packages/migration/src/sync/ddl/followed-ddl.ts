@@ -10,7 +10,13 @@ import { keyOf } from "../rows/core/table-key.ts";
 import { checkAlterOfKeptRows } from "./checks/kept-rows.ts";
 import { meetsOwnValues } from "./checks/own-values.ts";
 import { refuseOwnValues, refuseRewrite } from "./checks/refused-alters.ts";
-import { isConditional, refuseChangeOfDropped, refuseConditionalChange, refuseDropOfTwin } from "./checks/refused-drops.ts";
+import {
+  isConditional,
+  refuseChangeOfDropped,
+  refuseConditionalChange,
+  refuseDropOfTwin,
+  refuseRenameOfView,
+} from "./checks/refused-drops.ts";
 import { refuseRemoteEngine } from "./checks/remote-engine.ts";
 import { checkReplacedTables } from "./checks/replaced-tables.ts";
 import {
@@ -27,7 +33,7 @@ import { type DdlWay, ddlWay } from "./core/ddl-way.ts";
 import { nameChangesOfOutline } from "./core/former-tables.ts";
 import { isIgnored, judgeSequences } from "./core/judge-statement.ts";
 import { isFailedReplacement } from "./core/logged-statement.ts";
-import { type Rename, renamesOf } from "./core/rename-evidence.ts";
+import { keyOfPlace, type Rename, renamesOf } from "./core/rename-evidence.ts";
 import { renamesAndChanges } from "./core/renames-first.ts";
 import { encodingDifference, modeDifference } from "./core/session-differences.ts";
 import { dependsOnVersion } from "./core/version-differences.ts";
@@ -88,6 +94,8 @@ export class FollowedDdl {
       if (isConditional(outline)) await refuseConditionalChange(this.#options, met, event, signal);
       const inSchema = database !== null && logged.isLetPass() ? omissions.dropped.filter(({ schema }) => schema === database) : [];
       if (!outline.orReplace || logged.isLetPass()) await refuseChangeOfDropped(this.#options, [...met, ...inSchema], event, signal);
+      const renames = renamesOf(outline, event.schema).filter(({ from }) => met.some((place) => keyOfPlace(place) === keyOfPlace(from)));
+      await refuseRenameOfView(this.#options, renames, event, signal);
     }
     if (isFailedReplacement(event, outline)) {
       log.info("the source dropped a table and failed to recreate it", { sql, errorCode: event.errorCode });

@@ -81,3 +81,17 @@ test.each(["", "pessimistic", "optimistic"] as const)(
     expect(await target.sql("SELECT id FROM d.t")).toEqual([{ id: "1" }]);
   },
 );
+
+test.each(
+  (["", "pessimistic", "optimistic"] as const).flatMap((shardMode) =>
+    ["RENAME TABLE mine TO v", "RENAME TABLE t TO u, mine TO v", "RENAME TABLE mine TO v; DROP VIEW v"].map((sql) => ({ shardMode, sql })),
+  ),
+)("with shard-mode '$shardMode', a table with a view's name stays at $sql", async ({ shardMode, sql }) => {
+  const usual = await prepare(source, target, {
+    prepared: "CREATE TABLE mine SELECT 1 id",
+    copied: "CREATE TABLE t SELECT 1 id; CREATE VIEW mine AS SELECT 2 id",
+    logged: sql,
+  });
+  await expect(catchUp({ ...usual, shardMode })).rejects.toThrow(/36061.*the source has a view of that name/);
+  expect(await target.sql("SELECT id FROM d.mine")).toEqual([{ id: "1" }]);
+});

@@ -5,10 +5,11 @@ import { dmErrors } from "../../../errors.ts";
 import { hasRows } from "../../../live/servers.ts";
 import { tableName } from "../../../shard/core/group.ts";
 import { excerpt } from "../../core/excerpt.ts";
-import { renamesOf } from "../core/rename-evidence.ts";
+import { keepsTarget, type Rename, renamesOf } from "../core/rename-evidence.ts";
 import type { PlaceName } from "../core/written-statement.ts";
 import type { DdlHandlerOptions } from "../ddl-options.ts";
 import { LoggedDdl } from "../logged-ddl.ts";
+import { isView } from "../source-views.ts";
 
 /**
  * For a table that is renamed out of the task, or that the copy has brought under its new name. Throws 36061 if the target would lose
@@ -90,6 +91,23 @@ export async function refuseChangeOfDropped(
   for (const { schema, name } of shards === null ? names : [])
     if (!tables.isTracked(schema, name) && omissions.causesOf({ schema, name }).includes("dropped"))
       await refuseIfFilled(options, router.route(schema, name), "were kept when the source dropped the table", event, signal);
+}
+
+/** Throws 36061 if the source renames a view, which it logs like a table's rename, and the target has a table with rows under that name. */
+export async function refuseRenameOfView(
+  options: DdlHandlerOptions,
+  renames: readonly Rename[],
+  event: QueryEvent,
+  signal: AbortSignal,
+): Promise<void> {
+  const { tables, router } = options;
+  for (const { from } of renames.filter((rename) => !keepsTarget(options, rename))) {
+    const { schema, name } = from;
+    if (!tables.isWanted(schema, name) || tables.current(schema, name) !== null) continue;
+    const route = router.route(schema, name);
+    if ((await tables.presentTargetDefinition(route.schema, route.table, signal)) !== null && (await isView(options, from, signal)))
+      await refuseIfFilled(options, route, "the task did not write there, since the source has a view of that name", event, signal);
+  }
 }
 
 /** A source logs such a statement even if it has nothing of that name. */
