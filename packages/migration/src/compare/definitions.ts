@@ -108,7 +108,8 @@ function unprintedDifferences(source: Shown, target: Shown): string[] {
   if (source.exactDefaults === null || target.exactDefaults === null) return [];
   return source.definition.columns.flatMap(({ name, type }) => {
     const [own, other] = [exactDefault(source, name), exactDefault(target, name)];
-    if (own === null || other === null || own === other || (type.name !== "float" && !hasEmoji(own + other))) return [];
+    if (own === null || other === null || own === other || (type.name !== "float" && !hasEmoji(own + other) && !own.includes("?")))
+      return [];
     return `column ${name}: default is ${own} in the source and ${other} in the target`;
   });
 }

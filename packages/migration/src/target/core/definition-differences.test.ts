@@ -82,6 +82,13 @@ test("MySQL's JSON needs its check in MariaDB", () => {
 test.each([
   ["(a int NOT NULL)", "(a bigint NOT NULL)", "column a: type is int in the source and bigint in the target"],
   ["(a int)", "(a int DEFAULT NULL)", "column a: default is none in the source and NULL in the target"],
+  ["(a char(9) DEFAULT 'a?v=2')", "(a char(9) DEFAULT 'b?v=1')", "column a: default is 'a?v=2' in the source and 'b?v=1' in the target"],
+  ["(a blob DEFAULT x'01ff')", "(a blob DEFAULT x'02fe')", "column a: default is 0x01ff in the source and 0x02fe in the target"],
+  [
+    "(a char(1)) PARTITION BY LIST COLUMNS(a) (PARTITION p VALUES IN ('a'))",
+    "(a char(1)) PARTITION BY LIST COLUMNS(a) (PARTITION p VALUES IN ('A'))",
+    "table: partitioning is list (a) p in 'a' in the source and list (a) p in 'A' in the target",
+  ],
   ["(a int, b int)", "(b int, a int)", "table: column order is a,b in the source and b,a in the target"],
   [
     "(a int, CONSTRAINT own FOREIGN KEY (a) REFERENCES p (id))",

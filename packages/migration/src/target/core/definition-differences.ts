@@ -21,6 +21,7 @@ import {
   mapCharset,
   mapCollation,
   quoteTable,
+  quoteText,
   type ServerFlavor,
   sameName,
   type TableDefinition,
@@ -33,7 +34,7 @@ import {
 import { mentions } from "../../check/core/dependencies.ts";
 import type { Router } from "../../filter/core/router.ts";
 import { isCascading } from "../../sync/rows/core/foreign-key-roles.ts";
-import { hasEmoji } from "./emoji.ts";
+import { hasEmoji, printedText } from "./emoji.ts";
 import { hashedPartitions, partitionBounds } from "./partition-bounds.ts";
 import { maskRemotePassword } from "./remote-password.ts";
 import { isShortYear } from "./short-years.ts";
@@ -77,6 +78,7 @@ export function definitionDifferences(source: TableDefinition, target: TableDefi
     ...differences,
     ...constraintDifferences(source, target),
     ...blobDifferences(source, target, families),
+    ...hexDifferences(source, target, families),
     ...(families.source === "mysql" && families.target === "mariadb" ? uncheckedJson(source, target) : []),
     ...(families.source === families.target ? [] : [...source.columns.flatMap(binaryMembers), ...targetFeatures(target, families)]),
     ...(families.source === families.target || families.isWayBack === true ? [] : stricterTypes(source, target)),
@@ -143,6 +145,19 @@ function blobDifferences({ charset, columns }: TableDefinition, target: TableDef
         isBytesType(column.type.name) && isLargeType(column.type.name) && isText(column) && isText(findColumn(target.columns, column.name)),
     )
     .map(({ name }) => `column ${name}: default is in ${charset} in the source and in UTF-8 in the target`);
+}
+
+/** Servers print the bytes of a BLOB's default in many forms, of which only hex is certain. */
+function hexDifferences(source: TableDefinition, target: TableDefinition, families: Families): string[] {
+  const hexOf = (column?: ColumnDefinition) =>
+    column !== undefined && isLargeType(column.type.name) && defaultText(column, families) === someBytes
+      ? /^\(?(?:0x|x')([\da-f]+)'?\)?$/i.exec(column.defaultSql ?? "")?.[1]?.toLowerCase()
+      : undefined;
+  return source.columns.flatMap((column) => {
+    const [own, other] = [hexOf(column), hexOf(findColumn(target.columns, column.name))];
+    const differs = own !== undefined && other !== undefined && own !== other;
+    return differs ? `column ${column.name}: default is 0x${own} in the source and 0x${other} in the target` : [];
+  });
 }
 
 /** In MariaDB, only its check tells JSON from text. */
@@ -352,6 +367,7 @@ function getsDefaultNull({ nullable, generated }: ColumnDefinition, { source, ta
 }
 
 const computed = "an expression";
+const someBytes = "some bytes";
 const truthValues = new Map(Object.entries({ "(true)": "1", "(false)": "0" }));
 const longText = { name: "longtext", length: undefined } as const;
 
@@ -371,11 +387,12 @@ function defaultText({ defaultSql, type, generated, autoIncrement }: ColumnDefin
   if (bare === "x''") return "''";
   if (isBytesType(type.name) && !isLargeType(type.name) && target !== "tidb") return bytesText(bare, type);
   const holdsBytes = isBytesType(type.name) || type.charset === "binary";
-  if (holdsBytes && (/^0x|^x'|[^\0-~]/.test(bare) || (!isSameFamily && /[^ -~]|\\/.test(bare)))) return "some bytes";
+  if (holdsBytes && (/^0x|^x'|[^\0-~]/.test(bare) || (!isSameFamily && /[^ -~]|\\/.test(bare)))) return someBytes;
   // For an emoji in a short text, MariaDB prints a question mark, MySQL the bytes, and Skein's SQL server the emoji.
   const showsEmoji = !isLargeType(type.name) && hasEmoji(bare);
-  if (typeof type.charset === "string" && (showsEmoji || /^0x|\?/.test(bare))) return "some characters";
-  return canonicalDefault(bare, type, "mysql").replaceAll("\\'", "''");
+  const isBlurred = typeof type.charset === "string" && (showsEmoji || /^0x|\?/.test(bare));
+  const shown = isBlurred ? quoteText(printedText({ type, defaultSql: bare }).replaceAll(/[?\P{ASCII}]+/gu, "?")) : bare;
+  return canonicalDefault(shown, type, "mysql").replaceAll("\\'", "''");
 }
 
 /** Servers print the same bytes as a string or in hex, and MySQL does not pad those of an expression. */
@@ -408,8 +425,12 @@ function partitioningText({ partitioning = "", columns }: TableDefinition, { sou
   const names = partitionBounds(partitioning).map(({ name, bound }) => `${name} ${bound}`.trim());
   const expressions = partitionLevels(partitioning).map((level) => /\((.*)\)/s.exec(level)?.[1] ?? "");
   const inputs = expressions.map((text) => `(${columns.flatMap(({ name }) => (mentions(text, name) ? name : [])).join()})`);
-  return method && [method.trim(), ...inputs, ...names, ...hashedPartitions(partitioning)].join(" ").toLowerCase();
+  return (
+    method && [method.trim(), ...inputs, ...names, ...hashedPartitions(partitioning)].join(" ").replaceAll(/'[^']*'|[^']+/g, lowerCode)
+  );
 }
+
+const lowerCode = (part: string): string => (part.startsWith("'") ? part : part.toLowerCase());
 
 /** Without the options that name a server's folders or routed tables, those that Aria adds by a server's setting, and passwords. */
 function optionsText({ options = [], rowFormat, engine }: TableDefinition): string {

@@ -22,7 +22,7 @@ export function hasDoubtfulLiteral(column: ColumnDefinition): boolean {
 export const isShortText = ({ type }: ColumnDefinition): boolean => /^(?:var)?char$/.test(type.name) && type.charset !== "binary";
 
 /** A literal default as text. MySQL prints one with an emoji in hex. */
-export function printedText({ type, defaultSql = "" }: ColumnDefinition): string {
+export function printedText({ type, defaultSql = "" }: Pick<ColumnDefinition, "type" | "defaultSql">): string {
   if (defaultSql.startsWith("0x") && typeof type.charset === "string")
     return decodeText(Buffer.from(defaultSql.slice(2), "hex"), type.charset);
   return defaultSql.startsWith("'") ? unquote(defaultSql) : defaultSql;
