@@ -320,7 +320,7 @@ export class GroupDdl {
       const changes = nameChangesOf(statement, event.schema);
       const isPassed = !this.isFiltered(statement);
       if (isPassed) await refuseRenameOfView(this.#options, changes.renames, event, signal);
-      if (isPassed && outline !== null && isConditional(outline))
+      if (isPassed && outline !== null && isConditional(outline, event, this.#options.flavor))
         await refuseConditionalChange(this.#options, [...changes.dropped, ...changes.renames.map(({ from }) => from)], event, signal);
       await checkReplacedTables(this.#options, changes, event.end, signal);
       for (const table of isPassed ? changes.created : []) await warnOfLeftovers(this.#options, table, event, signal);

@@ -88,10 +88,11 @@ export class FollowedDdl {
     if (await isDroppedForSwap(this.#options, outline, event, signal)) return nothingDone;
     const removal = removalOf(outline, event.sql);
     if (removal !== null) await refuseSharedRemoval(this.#options, removal, logged.unfiltered(names), event, signal);
+    const mayMiss = isConditional(outline, event, this.#options.flavor);
     // A rename may be that of a view or a temporary table.
-    if ((isConditional(outline) || outline.what === "rename table") && !this.#steps.isRepeat) {
+    if ((mayMiss || outline.what === "rename table") && !this.#steps.isRepeat) {
       const met = logged.unfiltered(existing(outline, event.schema)).filter(isDue);
-      if (isConditional(outline)) await refuseConditionalChange(this.#options, met, event, signal);
+      if (mayMiss) await refuseConditionalChange(this.#options, met, event, signal);
       const inSchema = database !== null && logged.isLetPass() ? omissions.dropped.filter(({ schema }) => schema === database) : [];
       if (!outline.orReplace || logged.isLetPass()) await refuseChangeOfDropped(this.#options, [...met, ...inSchema], event, signal);
       const renames = renamesOf(outline, event.schema).filter(({ from }) => met.some((place) => keyOfPlace(place) === keyOfPlace(from)));

@@ -68,6 +68,8 @@ export interface QueryEvent extends EventFacts {
   readonly uniqueChecks: boolean | null;
   /** MariaDB only. */
   readonly checkConstraintChecks: boolean | null;
+  /** Set if MariaDB ran it with `sql_if_exists`, as if it said IF EXISTS. */
+  readonly allowsMissing?: boolean;
   /** `auto_increment_increment` and `auto_increment_offset`, where they are not 1. */
   readonly autoIncrement: { readonly increment: number; readonly offset: number } | null;
   /** `SET insert_id`, for the statement alone. */

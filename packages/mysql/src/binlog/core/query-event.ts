@@ -20,6 +20,7 @@ type Session = Pick<
   | "foreignKeyChecks"
   | "uniqueChecks"
   | "checkConstraintChecks"
+  | "allowsMissing"
   | "autoIncrement"
   | "microseconds"
   | "explicitDefaultsForTimestamp"
@@ -30,6 +31,7 @@ export type QueryFields = Session &
 /** Option bits in the status. */
 const noForeignKeyChecks = 1 << 26;
 const relaxedUniqueChecks = 1 << 27;
+const ifExists = 1 << 28;
 const noCheckConstraintChecks = 1 << 15;
 const explicitDefaultsForTimestamp = 1 << 24;
 
@@ -113,6 +115,7 @@ function parseStatus(reader: ByteReader, writer: QueryWriter | undefined): Statu
         session.uniqueChecks = (options & relaxedUniqueChecks) === 0;
         if (writer?.flavor === "mariadb") {
           session.checkConstraintChecks = (options & noCheckConstraintChecks) === 0;
+          if ((options & ifExists) !== 0) session.allowsMissing = true;
           if (logsTimestampDefaults(writer.serverVersion))
             session.explicitDefaultsForTimestamp = (options & explicitDefaultsForTimestamp) !== 0;
         }

@@ -1,5 +1,5 @@
 /** A table that is dropped in the target may hold more than the source has lost. */
-import { type QueryEvent, quoteTable, type StatementOutline, statementTables } from "@skein/mysql";
+import { type QueryEvent, quoteTable, type ServerFlavor, type StatementOutline, statementTables } from "@skein/mysql";
 import { listTables, sourceTable } from "../../../copy/source/source.ts";
 import { dmErrors } from "../../../errors.ts";
 import { hasRows } from "../../../live/servers.ts";
@@ -110,9 +110,14 @@ export async function refuseRenameOfView(
   }
 }
 
-/** A source logs such a statement even if it has nothing of that name. */
-export function isConditional({ what, ifExists, orReplace }: StatementOutline): boolean {
-  return orReplace || (ifExists && !what.startsWith("create "));
+/** A source logs such a statement even if it has nothing of that name. MariaDB also logs all names of a DROP that has missed some. */
+export function isConditional(
+  { what, ifExists, orReplace, names }: StatementOutline,
+  { allowsMissing = false }: QueryEvent,
+  flavor: ServerFlavor,
+): boolean {
+  const mayHaveFailed = flavor === "mariadb" && what.startsWith("drop ") && names.filter(({ role }) => role === "subject").length > 1;
+  return orReplace || mayHaveFailed || ((ifExists || allowsMissing) && !what.startsWith("create "));
 }
 
 /** Only after a copy does the task know that the source never had these tables. With `shard-mode`, call once no shard is known to be there. */
@@ -144,7 +149,7 @@ export async function refuseDropOfTwin(
   const { tables, tracker, router, foldName, lowerCaseTableNames, pending, source, beforeExecute } = options;
   const { outline, event } = logged;
   if (outline === null || lowerCaseTableNames !== 0 || foldName("A") === "A") return;
-  const isCertain = !isConditional(outline);
+  const isCertain = !isConditional(outline, event, options.flavor);
   if (isCertain && outline.what !== "drop database" && outline.what !== "alter database") return;
   const database = names.length === 0 && logged.isLetPass() ? (outline.names[0]?.schema ?? event.schema) : null;
   const unknown = logged
