@@ -50,12 +50,15 @@ class Syncer implements SyncUnit {
     const link = new SourceLink(world, config);
     const order = new LogOrder(config.enableGtid ? "gtid" : "file");
     const flavor = config.flavor === "" ? "mysql" : config.flavor;
+    const operators = operatorsOf(world, config, options.startId);
+    const saved = options.instructions?.take(config.sourceId) ?? null;
+    if (saved !== null) operators.restore(saved);
     this.#unit = {
       ...options,
       log,
       link,
       order,
-      operators: operatorsOf(world, config, options.startId),
+      operators,
       progress: new Progress(world, log, link, order),
       guards: new Guards(world, log, config),
       latest: { flavor, epoch: 0, copy: null, target: null, applier: null, statements: null, reader: null, shards: null },
@@ -143,9 +146,11 @@ class Syncer implements SyncUnit {
   }
 
   async handleError(command: OperatorCommand): Promise<string> {
-    const { config, operators, latest } = this.#unit;
+    const { config, operators, instructions, latest } = this.#unit;
     if (latest.applier !== null && !this.#hasFailed) operators.noteApplied(latest.applier.applied);
-    return runOperatorCommand(operators, command, { sourceId: config.sourceId, flavor: latest.flavor });
+    const answer = runOperatorCommand(operators, command, { sourceId: config.sourceId, flavor: latest.flavor });
+    if (command.op !== "List") await instructions?.save(config.sourceId, operators.list());
+    return answer;
   }
 
   async operateSchema(command: SchemaCommand): Promise<string> {

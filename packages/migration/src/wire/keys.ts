@@ -24,6 +24,7 @@ export const prefixes = {
   streamId: "/dm-worker/stream-id/",
   finished: "/dm-worker/finished/",
   reached: "/dm-worker/reached/",
+  instructions: "/dm-worker/instructions/",
   taskTemplate: "/dm-master/openapi-task-template/",
   deletedTask: "/dm-master/deleted-task/",
   v1Import: "/dm-master/v1-import/",
@@ -52,6 +53,7 @@ export const keys = {
   streamId: (source: string, task: string) => hexKey(prefixes.streamId, source, task),
   finished: (source: string, task: string) => hexKey(prefixes.finished, source, task),
   reached: (source: string, task: string) => hexKey(prefixes.reached, source, task),
+  instructions: (source: string, task: string) => hexKey(prefixes.instructions, source, task),
   deletedTask: (task: string) => hexKey(prefixes.deletedTask, task),
   /** All subtasks, stages, or server ids of streams, of one source. */
   subtasksOf: (source: string) => hexPrefix(prefixes.subtask, source),

@@ -52,6 +52,7 @@ async function openSync(context: UnitContext, supervisor: Supervisor): Promise<U
           signal,
           start,
           startId: context.startId,
+          instructions: context.instructions,
           relay: context.relay,
           ...stream,
           config: added,

@@ -14,6 +14,7 @@ import { SourceValidations } from "../validation/source-validations.ts";
 import { type CliArgsValue, encode, keys, prefixes, type StageValue } from "../wire/keys.ts";
 import { type Stage, type SubTaskStatusMessage, stageNumbers, stageOf } from "../wire/messages.ts";
 import { decideResume, initialResumeState, type ResumeState } from "./core/auto-resume.ts";
+import { StoredInstructions } from "./stored-instructions.ts";
 import { createStreamIds, type StreamIds } from "./stream-ids.ts";
 import { type Finish, type Reached, type RunConfig, Subtask } from "./subtask.ts";
 import type { UnitContext, Units } from "./unit-context.ts";
@@ -38,6 +39,7 @@ interface Entry {
   readonly subtask: Subtask;
   /** The revision at which its stage key was created. */
   readonly startId: number;
+  readonly instructions: StoredInstructions;
   /** Commands that are not carried out yet end with this. */
   queue: Promise<void>;
   resume: ResumeState;
@@ -229,6 +231,7 @@ export class SourceWorker implements AsyncDisposable {
     const known = this.#entries.get(task);
     if (known !== undefined && !known.isDropped) return known;
     const { world, store, worker, units, source, startOptions, log, onFailed } = this.#options;
+    const instructions = new StoredInstructions(store, { source: source.sourceId, task, id: startId });
     const subtask = new Subtask({
       world,
       name: task,
@@ -246,6 +249,7 @@ export class SourceWorker implements AsyncDisposable {
       },
       onReached: (reached) => void this.#saveReached(task, { ...reached, start: startId }),
       streamIds: this.#streamIds,
+      instructions,
       relay: this.#options.relay,
       subtasks: (signal) => unlessAborted(this.#readSubtasks(task), signal),
       ...(onFailed === undefined ? {} : { onFailed: (unit, canResume) => onFailed(task, unit, canResume) }),
@@ -253,6 +257,7 @@ export class SourceWorker implements AsyncDisposable {
     const entry: Entry = {
       subtask,
       startId,
+      instructions,
       // A task that was stopped and is started again waits until its old run has ended.
       queue: known?.queue ?? Promise.resolve(),
       isDropped: false,
@@ -265,7 +270,7 @@ export class SourceWorker implements AsyncDisposable {
 
   /** Without a master, an automatically resumed subtask follows its last instructions. */
   async #loadConfig(entry: Entry): Promise<RunConfig> {
-    const reading = this.#readConfig(entry.subtask.name, entry.startId).then((read) => {
+    const reading = this.#readConfig(entry).then((read) => {
       entry.known = read;
       return read;
     });
@@ -287,18 +292,20 @@ export class SourceWorker implements AsyncDisposable {
     }
   }
 
-  async #readConfig(task: string, startId: number): Promise<RunConfig> {
+  async #readConfig({ subtask: { name: task }, startId, instructions }: Entry): Promise<RunConfig> {
     const { store, source, readSubtask, startOptions } = this.#options;
-    const [stored, item, args, origin, reached, streamIds] = await Promise.all([
+    const [stored, item, args, origin, reached, told, streamIds] = await Promise.all([
       store.get(keys.source(source.sourceId)),
       store.get(keys.subtask(source.sourceId, task)),
       store.get(keys.cliArgs(task, source.sourceId)),
       store.get(keys.origin(source.sourceId, task)),
       store.get(keys.reached(source.sourceId, task)),
+      store.get(instructions.key),
       store.range({ prefix: keys.streamIdsOf(source.sourceId) }),
     ]);
     if (item === null) throw dmErrors.subtaskMissing([task]);
     this.#streamIds.learn(streamIds.items);
+    instructions.learn(told);
     // `operate-source update` changes the address while the source stays bound.
     const { from } = stored === null ? source : sourceFromToml(textOf(stored));
     const former = reached === null ? null : (JSON.parse(textOf(reached)) as ReachedValue);

@@ -52,6 +52,7 @@ export interface SubtaskOptions {
   /** Forgets the flags of the command that started it. */
   readonly flagsUsed: () => Promise<void>;
   readonly streamIds: StreamIds;
+  readonly instructions?: UnitContext["instructions"];
   readonly relay?: UnitContext["relay"];
   readonly subtasks?: UnitContext["subtasks"];
   readonly log: Logger;
@@ -228,6 +229,7 @@ export class Subtask {
         if (this.#checkpoint === "") this.#options.onReached({ position, origin: originOf(config) });
         this.#checkpoint = position;
       },
+      instructions: this.#options.instructions,
       relay: this.#options.relay,
       subtasks: this.#options.subtasks,
       streamId: () => streamIds.take(config, signal),

@@ -4,6 +4,7 @@ import type { World } from "@skein/base";
 import type { StartOptions, SubtaskConfig } from "../config/subtask-config.ts";
 import type { Relay } from "../relay/relay.ts";
 import type { TaskSubtasks } from "../shard/key-collisions.ts";
+import type { OperatorStore } from "../sync/core/operators.ts";
 import type { Unit } from "../unit.ts";
 import type { StepKind } from "./core/subtask.ts";
 
@@ -13,6 +14,7 @@ export interface UnitContext {
   readonly start: StartOptions;
   /** Tells this start of the task from earlier and later ones with the same name. */
   readonly startId?: number | undefined;
+  readonly instructions?: OperatorStore | undefined;
   /** A checkpoint that replication has had since `start-task`; "" if none. */
   readonly formerCheckpoint?: string;
   /** Call once the position at which replication starts is checkpointed. */

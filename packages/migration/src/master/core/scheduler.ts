@@ -231,6 +231,7 @@ export function step(state: SchedulerState, event: SchedulerEvent): Decision {
           keys.streamId(source, event.task),
           keys.finished(source, event.task),
           keys.reached(source, event.task),
+          keys.instructions(source, event.task),
         ])
           operations.push({ op: "delete", select: { key } });
       }

@@ -10,6 +10,13 @@ export interface Operator {
   readonly sqls: readonly string[];
 }
 
+/** Keeps the instructions of a task's streams, by their source ids, for whichever worker runs it next. */
+export interface OperatorStore {
+  /** Those that were saved; null if this stream has had them already. */
+  take(stream: string): readonly Operator[] | null;
+  save(stream: string, operators: readonly Operator[]): Promise<void>;
+}
+
 export interface Trouble {
   /** The start of the statement, or how far rows were applied. */
   readonly position: Position;
@@ -24,6 +31,7 @@ export class Operators {
   readonly #known = new Set<string>();
   /** Set ahead of replication, and not met since. */
   readonly #awaited = new Map<string, Position>();
+  #restored: Position[] = [];
   #applied: Position | null = null;
   #error: Trouble | null = null;
   #conflict: Trouble | null = null;
@@ -70,6 +78,20 @@ export class Operators {
     this.#byPlace.set(key, [...others, operator]);
     this.#known.add(key);
     if (this.#applied === null || comparePositions(operator.position, this.#applied) >= 0) this.#awaited.set(key, operator.position);
+  }
+
+  /** Replaces all by those that were saved, perhaps by another worker. */
+  restore(saved: readonly Operator[]): void {
+    this.#byPlace.clear();
+    for (const operator of saved) this.set(operator);
+    this.#awaited.clear();
+    this.#restored = saved.map(({ position }) => position);
+  }
+
+  /** Only where a run starts tells which of the restored ones are still ahead. */
+  noteStart(start: Position): void {
+    for (const position of this.#restored.splice(0))
+      if (comparePositions(position, start) >= 0 && this.at(position).length > 0) this.#awaited.set(placeOf(position), position);
   }
 
   /** Whether one was ever set there, even if it has been reverted. */

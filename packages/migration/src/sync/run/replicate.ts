@@ -26,6 +26,7 @@ export async function replicate(unit: UnitParts, options: StartOptions, signal: 
   const run = await openRun(unit, options, signal);
   const { target, master } = run;
   latest.copy = run.placedCopy;
+  unit.operators.noteStart(run.start);
   const runLog = new RunLog(unit, run);
   await runLog.check(signal);
   const pipeline = await buildPipeline(unit, run, signal);

@@ -8,7 +8,7 @@ import type { Relay } from "../../relay/relay.ts";
 import type { TaskSubtasks } from "../../shard/key-collisions.ts";
 import type { SourceShards } from "../../shard/source-shards.ts";
 import type { Target } from "../../target/target.ts";
-import type { Operators } from "../core/operators.ts";
+import type { OperatorStore, Operators } from "../core/operators.ts";
 import type { Guards } from "../guards/guards.ts";
 import type { LogOrder } from "../log/core/log-order.ts";
 import type { LogReader } from "../log/log-reader.ts";
@@ -29,6 +29,7 @@ export interface SyncUnitOptions {
   readonly start: StartOptions;
   /** Units share what `handleError` was told only if they have the same. */
   readonly startId?: number | undefined;
+  readonly instructions?: OperatorStore | undefined;
   /** Replaces the task's tables and routes. */
   readonly selection?: TableSelection;
   readonly gate?: StreamGate;
