@@ -118,6 +118,7 @@ export type {
 export {
   canonicalCharset,
   canonicalCollation,
+  charsetBytesMax,
   type DdlDialect,
   defaultCollation,
   dialectOf,

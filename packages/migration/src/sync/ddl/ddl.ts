@@ -38,6 +38,7 @@ import { LoggedDdl } from "./logged-ddl.ts";
 import { noteOmissions } from "./note-omissions.ts";
 import { OtherSpellings } from "./other-spellings.ts";
 import { ReadBack } from "./read-back.ts";
+import { InstructedDdl } from "./rebuilt/instructed-ddl.ts";
 import { RebuiltDdl } from "./rebuilt/rebuilt-ddl.ts";
 import { SchemaCharsets } from "./schema-charsets.ts";
 import { readSessionDefaults } from "./server-defaults.ts";
@@ -51,7 +52,7 @@ export class DdlHandler {
   readonly #zones: TimeZones;
   readonly #charsets: SchemaCharsets;
   readonly #rebuilt: RebuiltDdl;
-  readonly #forOperator: RebuiltDdl;
+  readonly #forOperator: InstructedDdl;
   readonly #readBack: ReadBack;
   readonly #spellings: OtherSpellings;
   readonly #followed: FollowedDdl;
@@ -79,7 +80,7 @@ export class DdlHandler {
       defaults: (signal: AbortSignal) => this.#defaults(signal),
     };
     this.#rebuilt = new RebuiltDdl(shared);
-    this.#forOperator = new RebuiltDdl({ ...shared, eventFilter: options.operatorFilter });
+    this.#forOperator = new InstructedDdl(shared);
     this.#followed = new FollowedDdl({ ...shared, readBack: this.#readBack, rebuilt: this.#rebuilt });
   }
 
@@ -185,7 +186,7 @@ export class DdlHandler {
     const { event, outline } = logged;
     const { operators, operatorFilter } = this.#options;
     const isReplaced = operators.at(place.start).some(({ kind }) => kind === "replace");
-    const judged = isReplaced ? { rebuilt: this.#forOperator, eventFilter: operatorFilter } : { rebuilt: this.#rebuilt };
+    const judged = isReplaced ? { rebuilt: this.#forOperator.rebuilt, eventFilter: operatorFilter } : { rebuilt: this.#rebuilt };
     const sharded: ShardDdl = new ShardDdl(
       { ...this.#options, ...judged, shards, steps: this.#steps, zones: this.#zones, charsets: this.#charsets },
       {
@@ -211,7 +212,7 @@ export class DdlHandler {
       const statements = parseAsServer(operator.sqls.join(";\n"), this.#options);
       return this.#steps.instructed(operator.kind, event, signal, () =>
         operator.kind === "inject"
-          ? this.#forOperator.run(statements, event, signal)
+          ? this.#forOperator.rebuilt.run(statements, event, signal)
           : this.#forOperator.replace(logged.tryStatements() ?? [], statements, event, signal),
       );
     };
@@ -220,7 +221,7 @@ export class DdlHandler {
     if (instead?.kind === "skip") {
       log.info("statement is skipped on request", { position: start.offset, file: start.file });
       warnOfSkippedRows(this.#options, logged);
-      outcomes.push(await this.#rebuilt.skip(logged.tryStatements() ?? [], event, signal));
+      outcomes.push(await this.#forOperator.skip(logged.tryStatements() ?? [], event, signal));
     } else if (instead !== undefined) outcomes.push(await carryOut(instead));
     else outcomes.push(await this.#statement(logged, sharded, signal));
     return merge(outcomes);

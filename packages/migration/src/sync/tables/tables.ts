@@ -34,7 +34,7 @@ import type { EventPlace, LogOrder } from "../log/core/log-order.ts";
 import { foldedKeyOf, keyOf } from "../rows/core/table-key.ts";
 import { planTable, type TablePlan, underFilters } from "../rows/core/table-plan.ts";
 import { lacksMembers, withLoggedCharsets } from "./core/first-structure.ts";
-import { withLoggedKinds } from "./core/logged-types.ts";
+import { withLoggedKinds, withLoggedRoom } from "./core/logged-types.ts";
 import { PastStructures, type PastStructuresOptions } from "./past-structures.ts";
 
 /** The positions at which the full copy read each table. */
@@ -387,7 +387,7 @@ export class Tables {
     const route = router.route(schema, table);
     const tracked = await this.#definitionFor(map, loggedSeconds, signal);
     const logged = tracked && withLoggedCharsets(withLoggedKinds(tracked, map), map);
-    const definition = logged && (await this.#past.withCharsets(logged, loggedSeconds, signal));
+    const definition = logged && withLoggedRoom(await this.#past.withCharsets(logged, loggedSeconds, signal), map);
     const unknown = (why: string) =>
       dmErrors.trackerTarget([quoteTable(route.schema, route.table), quoteTable(schema, table)], new Error(why));
     if (definition === null)

@@ -1,8 +1,10 @@
 /** Tables whose structure in the source is not the one that the binlog accounts for. */
 import { expect, test } from "vitest";
-import { catchUp, doubtsOf, prepare } from "../testing/history.ts";
+import type { SubtaskConfig } from "../../config/subtask-config.ts";
+import { operatorsOf, runOperatorCommand } from "../error-commands.ts";
+import { catchUp, doubtsOf, prepare, skipNext } from "../testing/history.ts";
 import { mariadb, other, useLeanServers } from "../testing/lean-servers.ts";
-import { start, synced } from "../testing/running-unit.ts";
+import { start, synced, world } from "../testing/running-unit.ts";
 
 useLeanServers("mariadb", "other");
 
@@ -55,4 +57,83 @@ test("a structure that is taken from the source comes with a warning while an AL
   expect(await update()).toBe("");
   await mariadb.sql("INSERT d.t VALUES (1, 2, 3); ALTER TABLE d.t MODIFY y INT AFTER id");
   expect(await update()).toMatch(/^warning: .*use --from-target/);
+});
+
+const widenings = [
+  ["VARCHAR(5)", "VARCHAR(50)", "'abcdefghij'"],
+  ["CHAR(5)", "TEXT", "'abcdefghij'"],
+  ["VARBINARY(2)", "VARBINARY(9)", "'abc'"],
+  ["TINYTEXT", "TEXT", "REPEAT('a', 300)"],
+  ["VARCHAR(5) CHARSET utf8mb3", "VARCHAR(5) CHARSET utf8mb4", "_utf8mb4 x'61f09f918d'"],
+  ["INT", "BIGINT", "5000000000"],
+  ["INT", "DECIMAL(9, 2)", "1.25"],
+  ["INT NOT NULL", "INT", "NULL"],
+  ["DECIMAL(6, 2)", "DECIMAL(10, 4)", "1.2345"],
+  ["BIT(2)", "BIT(9)", "300"],
+  ["DATETIME", "DATETIME(6)", "'2024-01-01 10:00:00.5'"],
+  ["DATE", "DATETIME", "'2024-01-01 10:00:00'"],
+] as const;
+
+/** With two rows, since even a lenient INSERT of one refuses NULL. */
+async function expectStop(config: SubtaskConfig, value: string): Promise<void> {
+  await mariadb.sql(`INSERT d.t VALUES (2, ${value}), (3, ${value})`);
+  await expect(catchUp(config)).rejects.toMatchObject({ code: expect.toBeOneOf([36104, 10006]) });
+  expect(await other.sql("SELECT id FROM d.t")).toEqual([]);
+}
+
+test.each(widenings)("a value is not cut after %s has become %s outside the binlog", async (narrow, wide, value) => {
+  const logged = "ALTER TABLE t COMMENT 'tracked'";
+  const config = await prepare(mariadb, other, { copied: `CREATE TABLE t (id INT PRIMARY KEY, c ${narrow})`, logged });
+  await catchUp(config);
+  await mariadb.sql(`SET sql_log_bin = 0; ALTER TABLE d.t MODIFY c ${wide}`);
+  await expectStop(config, value);
+});
+
+/** `d.t` has `columns`, and replication has skipped an ALTER of it. */
+async function afterSkip(columns: string, changes: string, byHand = "DO 0"): Promise<SubtaskConfig> {
+  const config = await prepare(mariadb, other, { copied: `CREATE TABLE t (${columns})`, logged: "ALTER TABLE t COMMENT 'tracked'" });
+  const running = start(config);
+  try {
+    await synced(running, config);
+    await other.sql(byHand);
+    await skipNext(running, config, mariadb, `ALTER TABLE d.t ${changes}`);
+  } finally {
+    await running.unit.stop(1000);
+  }
+  return config;
+}
+
+test.each([...widenings, ["INT", "INT UNSIGNED", "4000000000"], ["ENUM('a')", "ENUM('b', 'a')", "'b'"]] as const)(
+  "a value is not cut after a skipped ALTER has renamed a column and made its %s %s",
+  async (narrow, wide, value) => {
+    const config = await afterSkip(`id INT PRIMARY KEY, c ${narrow}`, `CHANGE c renamed ${wide}`);
+    await expectStop(config, value);
+  },
+);
+
+test.each([
+  ["DO 0", { id: "1", x: "10", y: "20" }],
+  ["ALTER TABLE d.t RENAME COLUMN y TO z", { id: "1", x: "10", z: "20" }],
+])("a column that a skipped ALTER renames and moves keeps its name in the target after %s", async (byHand, row) => {
+  const config = await afterSkip("id INT PRIMARY KEY, x INT, y INT", "CHANGE y z INT AFTER id", byHand);
+  await mariadb.sql("INSERT d.t (id, x, z) VALUES (1, 10, 20)");
+  await catchUp(config);
+  expect(await other.sql("SELECT * FROM d.t")).toEqual([row]);
+});
+
+test.each([
+  ["Skip", "(id INT PRIMARY KEY, x INT, y INT)"],
+  ["Skip", "LIKE t"],
+  ["Replace", "(id INT PRIMARY KEY, x INT, y INT)"],
+] as const)("after %s of CREATE TABLE n %s, columns are matched by name", async (op, definition) => {
+  const config = await prepare(mariadb, other, {
+    copied: "CREATE TABLE t (id INT PRIMARY KEY, x INT, y INT)",
+    logged: `CREATE TABLE n ${definition}; INSERT n VALUES (1, 10, 20); ALTER TABLE n DROP x; INSERT n VALUES (2, 30)`,
+  });
+  const byHand = "CREATE TABLE d.n (id INT PRIMARY KEY, y INT, x INT)";
+  if (op === "Skip") await other.sql(byHand);
+  const binlogPos = `${config.meta?.binlogName}:${config.meta?.binlogPos}`;
+  runOperatorCommand(operatorsOf(world, config), { op, binlogPos, sqls: [byHand] }, { sourceId: config.sourceId, flavor: "mariadb" });
+  await catchUp(config);
+  expect(await other.sql("SELECT y FROM d.n ORDER BY id")).toEqual([{ y: "20" }, { y: "30" }]);
 });

@@ -28,7 +28,6 @@ import { collationRisks, newCollations } from "../../../check/core/collation-ris
 import { readingZone } from "../../../copy/source/source.ts";
 import { dmErrors } from "../../../errors.ts";
 import { isSystemSchema } from "../../../filter/core/table-filter.ts";
-import { retiredBy } from "../../../shard/core/change.ts";
 import { excerpt } from "../../core/excerpt.ts";
 import { warnOfMisreadDefaults } from "../../guards/lasting-doubts.ts";
 import { withKnownKeyNames } from "../../online/core/tool-key-names.ts";
@@ -94,60 +93,6 @@ export class RebuiltDdl {
       for (const single of await this.#split(whole, event, signal)) outcomes.push(await this.#single(single, event, signal));
     }
     return merge(outcomes);
-  }
-
-  /**
-   * An ALTER that an operator skips still decides how later rows are logged, and a DROP that the source no longer has the table. A rename
-   * leaves them their names in the target.
-   */
-  async skip(statements: readonly DdlStatement[], event: QueryEvent, signal: AbortSignal): Promise<DdlOutcome> {
-    const { tables, online } = this.#options;
-    const [alter] = statements.map((statement) => withDefaultSchema(statement, event.schema));
-    if (alter !== undefined && statementRenames(alter).length > 0) return this.#outdateRenamed(alter, event);
-    if (alter?.kind === "dropTables") {
-      const gone = alter.tables.filter(({ schema = event.schema, name }) => !tables.isCopied(schema, name, event.end));
-      return this.trackOnly({ ...alter, tables: gone, ifExists: true }, event);
-    }
-    if (alter?.kind !== "alterTable") return nothingDone;
-    if (alter.changes.some((clause) => clause.kind !== "dropColumn" && retiredBy(clause).length > 0)) return nothingDone;
-    const { schema = event.schema, name } = alter.table;
-    if (!tables.isWanted(schema, name) || tables.isCopied(schema, name, event.end) || online?.isToolTable(schema, name) === true)
-      return nothingDone;
-    return (await tables.track(schema, name, signal)) === null ? nothingDone : this.trackOnly(alter, event);
-  }
-
-  /** The source logs rows as its own ALTER has left the table, unless the operator's statements give its columns other names. */
-  async replace(
-    own: readonly DdlStatement[],
-    instead: readonly DdlStatement[],
-    event: QueryEvent,
-    signal: AbortSignal,
-  ): Promise<DdlOutcome> {
-    const { tracker } = this.#options;
-    const outcome = await this.run(instead, event, signal);
-    const altered = outcome.changes.filter((change) => change.kind === "tableAltered");
-    const [alter] = own.map((statement) => withDefaultSchema(statement, event.schema));
-    if (alter?.kind !== "alterTable" || statementRenames(alter).length > 0) return outcome;
-    const before = altered.find(({ table }) => table.schema === alter.table.schema && table.name === alter.table.name)?.before;
-    const replaced = before && tracker.table(before.schema, before.name);
-    if (before === undefined || replaced === undefined) return outcome;
-    tracker.setTable(before);
-    const [change] = this.trackOnly(alter, event).changes;
-    const namesOf = ({ columns }: TableDefinition) => JSON.stringify(columns.map(({ name }) => name.toLowerCase()).sort());
-    if (change?.kind === "tableAltered" && namesOf(change.table) === namesOf(replaced))
-      return merge([outcome, { ...nothingDone, changes: [change] }]);
-    tracker.setTable(replaced);
-    return outcome;
-  }
-
-  #outdateRenamed(statement: DdlStatement, event: QueryEvent): DdlOutcome {
-    const { tables, tracker } = this.#options;
-    const outdated = statementRenames(statement)
-      .map(({ to }) => ({ schema: to.schema ?? event.schema, table: to.name }))
-      .filter(({ schema, table }) => tables.current(schema, table) !== null && !tables.isCopied(schema, table, event.end));
-    for (const { schema, table } of outdated) tracker.removeTable(schema, table);
-    tables.forget([]);
-    return { ...nothingDone, outdated };
   }
 
   /** The clauses of an ALTER can depend on each other, so it stays whole unless TiDB or a filter needs its parts. */

@@ -2,9 +2,14 @@
 import {
   type ColumnDefinition,
   type ColumnType,
+  charsetBytesMax,
   columnType,
+  isIntegerType,
+  isTextOrBytesType,
+  isTextType,
   type TableDefinition,
   type TableMap,
+  type TypeName,
   typeFacts,
   typeNames,
 } from "@skein/mysql";
@@ -40,6 +45,63 @@ export function withLoggedKinds(definition: TableDefinition, map: TableMap): Tab
     return column.type.name === "float" && logged === columnType.double ? { ...column, type: { name: "double" } } : column;
   });
   return withColumns(definition, columns);
+}
+
+/**
+ * Makes room for all that the logged columns can hold. A definition falls behind if an ALTER is skipped or not logged, and a target's equal
+ * one would then seem to take every value, so that rows were written leniently and cut.
+ */
+export function withLoggedRoom(definition: TableDefinition, map: TableMap): TableDefinition {
+  const columns = definition.columns.map((column, at): ColumnDefinition => {
+    const logged = map.columns[at];
+    if (logged === undefined) return column;
+    const type = (isTextOrBytesType(column.type.name) ? longerString(column.type, logged) : null) ?? otherScalar(column.type, logged);
+    const nullable = column.nullable || (logged.nullable && column.generated === undefined);
+    return type === null && nullable === column.nullable ? column : { ...column, type: type ?? column.type, nullable };
+  });
+  return withColumns(definition, columns);
+}
+
+const largeTypes = (family: string) =>
+  typeNames.filter((name) => typeFacts[name].family === family && typeFacts[name].bytesMax !== undefined);
+
+/** Null unless the log has a string that takes more bytes. */
+function longerString(type: ColumnType, logged: LoggedColumn): ColumnType | null {
+  const isText = isTextType(type.name);
+  const characterBytes = isText ? charsetBytesMax(type.charset ?? "utf8mb4") : 1;
+  const { length = 1, ...unsized } = type;
+  const room = typeFacts[type.name].bytesMax ?? length * characterBytes;
+  if (logged.type === columnType.blob || logged.type === columnType.blobCompressed) {
+    const name = largeTypes(isText ? "text" : "bytes")[logged.meta - 1];
+    return name !== undefined && (typeFacts[name].bytesMax ?? 0) > room ? { ...unsized, name } : null;
+  }
+  const isFixed = logged.type === columnType.string;
+  // A compressed value has a byte for its method.
+  const bytes = logged.meta - (logged.type === columnType.varcharCompressed ? 1 : 0);
+  if ((!isFixed && !strings.includes(logged.type)) || bytes <= room) return null;
+  const name: TypeName = isText ? (isFixed ? "char" : "varchar") : isFixed ? "binary" : "varbinary";
+  return { ...unsized, name, length: Math.ceil(bytes / characterBytes) };
+}
+
+/** The number or time that the log has; null if it has the same, or something else. */
+function otherScalar(type: ColumnType, logged: LoggedColumn): ColumnType | null {
+  const isUnsigned = logged.unsigned ?? type.unsigned === true;
+  const sign = isUnsigned ? { unsigned: true } : {};
+  if (logged.type === columnType.newdecimal) {
+    const [length, decimals] = [Math.floor(logged.meta / 256), logged.meta % 256];
+    const isSame = type.name === "decimal" && (type.length ?? 10) === length && (type.decimals ?? 0) === decimals;
+    return isSame ? null : { name: "decimal", length, decimals, ...sign };
+  }
+  if (logged.type === columnType.bit)
+    return type.name === "bit" && (type.length ?? 1) >= logged.meta ? null : { name: "bit", length: logged.meta };
+  const name = typeNames.find((each) => {
+    const { family, loggedAs } = typeFacts[each];
+    return family !== "members" && loggedAs !== undefined && columnType[loggedAs] === logged.type;
+  });
+  if (name === undefined) return null;
+  if (isIntegerType(name)) return name === type.name && isUnsigned === (type.unsigned === true) ? null : { name, ...sign };
+  if (mayBeLoggedAs(type, logged)) return null;
+  return typeFacts[name].hasClock === true ? { name, decimals: logged.meta } : { name };
 }
 
 /** The same object if nothing has changed. */
