@@ -16,7 +16,7 @@ export function at<T>(path: string, run: () => T): T {
     return run();
   } catch (error) {
     if (error instanceof ValueRefusal || error instanceof RangeError)
-      throw placed(dmErrors.configYaml([`${path}: ${error.message}`]), path);
+      throw placed(dmErrors.configYaml([`${path}: ${error.message}`]).with({ workaround: "Please correct that value." }), path);
     if (isCodedError(error)) throw placed(error, path);
     throw error;
   }

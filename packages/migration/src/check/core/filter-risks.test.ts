@@ -92,9 +92,13 @@ test.each([
   ["FIND_IN_SET('BÜRO', s)", []],
   ["YEAR(y) < 2021", ["YEAR column y"]],
   ["CASE y WHEN 20 THEN 1 END", ["YEAR column y"]],
+  ["at <> ''", ["TIME column at"]],
+  ["GREATEST(at, 1) = 7 OR j BETWEEN 'a' AND 'b'", ["TIME column at", "JSON column j"]],
+  ["at BETWEEN '8:30' AND TIME '17:00:00' AND HOUR(at) > 7 AND j = 'a'", []],
   ["e IN ('new', 'paid') AND FIND_IN_SET('a', s) AND y > 1999 AND s IS NOT NULL", []],
 ])("a row filter is named if servers may read its columns differently: %s", (expression, columns) => {
-  const table = "(id int AUTO_INCREMENT PRIMARY KEY, e enum('new', 'paid'), s set('a', 'b', 'B', 'BÜRO'), y year, blank enum('a', ''))";
+  const table =
+    "(id int AUTO_INCREMENT PRIMARY KEY, e enum('new', 'paid'), s set('a', 'b', 'B', 'BÜRO'), y year, blank enum('a', ''), at time, j json)";
   expect(risks(table, ["c: some"], false, expression)).toEqual(columns.map((column) => expect.stringContaining(column)));
 });
 

@@ -1,7 +1,8 @@
 /**
  * An ENUM, a SET and a YEAR are both text and a number, and each server has rules of its own for which one an expression sees. The source
  * cannot be asked about a logged value either, since no CAST makes these types. So only uses that all servers agree on count as safe.
- * A FLOAT(M,D) is compared by its printed digits with some values, and by its stored ones with others.
+ * A FLOAT(M,D) is compared by its printed digits with some values, and by its stored ones with others. A server converts a constant
+ * to the type of a TIME column, but not to that of a CAST. MySQL orders JSON as text in BETWEEN, GREATEST and LEAST.
  */
 import { type Ast, type ColumnDefinition, type ColumnType, findColumn, subexpressions } from "@skein/mysql";
 import { textOf } from "../../target/core/meta-tables.ts";
@@ -10,6 +11,7 @@ import { ExpressionError, parseFilter } from "./parse.ts";
 const twoSided = /^(?:=|<=>|<>|<|<=|>|>=)$/;
 const lists = /^(?:in|between)$/;
 const arithmetic = /^[-+*&|]$/;
+const extremes = /^(?:greatest|least)$/;
 const textCalls = /^(?:concat|lower|upper|length|char_length|left|right|substring|substr)$/;
 
 /** The columns of those types that the expression uses in another way. */
@@ -32,6 +34,8 @@ export function disputedColumns(text: string, columns: readonly ColumnDefinition
 /** Advice for a disputed column. */
 export function plainUseOf({ name, members = [] }: ColumnType): string {
   if (isFloating(name)) return "compare it with numbers that have no quotes";
+  if (name === "time") return "compare it with times such as '08:30:00'";
+  if (name === "json") return "compare it with =, < or >";
   if (name === "year") return "compare it directly with years of four digits";
   return members.includes("")
     ? "its member '' looks like no member at all, so filter by another column"
@@ -40,9 +44,21 @@ export function plainUseOf({ name, members = [] }: ColumnType): string {
 
 function isPlain({ name: type, members = [], decimals }: ColumnType, node: Ast.Expression, parent: Ast.Expression | undefined): boolean {
   if (isFloating(type)) return decimals === undefined || parent === undefined || !subexpressions(parent).some(isQuoted);
+  if (type === "time") return parent === undefined || isPlainTime(parent);
+  if (type === "json")
+    return parent === undefined || !(isExtreme(parent) || (parent.kind === "operation" && parent.operator === "between"));
   if (type !== "enum" && type !== "set" && type !== "year") return true;
   if (parent?.kind === "operation" && parent.operator === "isNull") return true;
   return parent !== undefined && (type === "year" ? isPlainYear(node, parent) : isPlainMember(members, node, parent));
+}
+
+const isExtreme = (node: Ast.Expression) => node.kind === "call" && extremes.test(node.name);
+
+function isPlainTime(parent: Ast.Expression): boolean {
+  const compares = isExtreme(parent) || (parent.kind === "operation" && (twoSided.test(parent.operator) || lists.test(parent.operator)));
+  const isNoTime = (node: Ast.Expression) =>
+    node.kind === "literal" && node.type !== "null" && !/^-?\d{1,2}:[0-5]\d(?::[0-5]\d(?:\.\d{1,6})?)?$/.test(String(node.value));
+  return !compares || !subexpressions(parent).some(isNoTime);
 }
 
 function isPlainYear(node: Ast.Expression, parent: Ast.Expression): boolean {
