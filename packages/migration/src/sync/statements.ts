@@ -53,17 +53,17 @@ export class Statements {
     progress.executingDdl = null;
     const temporaryTables = ddl.temporary.takeUnsaved();
     const formerTables = ddl.formerTables.takeUnsaved();
-    const outdated = structures.outdateStatements(outcome.outdated ?? [], event.end);
+    const { outdated = [] } = outcome;
     if (
       temporaryTables !== null ||
       formerTables !== null ||
       outdated.length + outcome.changes.length + outcome.executed + outcome.statements.length > 0
     ) {
       await this.#applyEarlierRows();
-      // Structures from before the statement go first, or a table that it has dropped would count as saved.
+      // Structures from before the statement go first, or a table that it has dropped or outdated would count as saved.
       const earlier = ddl.tables.takeUnsaved().map((table) => structures.keepStatement(table, applier.applied));
       const changes = outcome.changes.flatMap((change) => this.#checkpointStatements(change, event.end));
-      const statements = [...earlier, ...changes, ...outdated, ...outcome.statements];
+      const statements = [...earlier, ...changes, ...structures.outdateStatements(outdated, event.end), ...outcome.statements];
       // Only now, since the checkpoints of earlier rows must have the earlier lists.
       if (temporaryTables !== null) store.keep({ temporaryTables });
       if (formerTables !== null) store.keep({ formerTables });

@@ -1,5 +1,5 @@
 /** Tables whose structure in the source is not the one that the binlog accounts for. */
-import { expect, test } from "vitest";
+import { expect, onTestFinished, test } from "vitest";
 import type { SubtaskConfig } from "../../config/subtask-config.ts";
 import { operatorsOf, runOperatorCommand } from "../error-commands.ts";
 import { catchUp, doubtsOf, prepare, skipNext } from "../testing/history.ts";
@@ -112,10 +112,29 @@ test.each([...widenings, ["INT", "INT UNSIGNED", "4000000000"], ["ENUM('a')", "E
 );
 
 test.each([
-  ["DO 0", { id: "1", x: "10", y: "20" }],
-  ["ALTER TABLE d.t RENAME COLUMN y TO z", { id: "1", x: "10", z: "20" }],
-])("a column that a skipped ALTER renames and moves keeps its name in the target after %s", async (byHand, row) => {
-  const config = await afterSkip("id INT PRIMARY KEY, x INT, y INT", "CHANGE y z INT AFTER id", byHand);
+  ["ENUM('new', 'paid')", "ENUM('draft', 'new', 'paid')", "new"],
+  ["INT", "INT UNSIGNED", "4000000000"],
+  ["TEXT CHARSET latin1", "TEXT CHARSET utf8mb4", "Grüße"],
+])("rows are not misread after a column was renamed and then changed from %s to %s, both skipped", async (before, after, value) => {
+  const config = await afterSkip(`id INT PRIMARY KEY, c ${before}`, "RENAME COLUMN c TO renamed");
+  const running = start(config);
+  onTestFinished(running.kill);
+  await skipNext(running, config, mariadb, `ALTER TABLE d.t MODIFY renamed ${after}`);
+  await mariadb.sql(`INSERT d.t VALUES (1, '${value}')`);
+  await expect(synced(running, config)).rejects.toMatchObject({ code: expect.any(Number) });
+  expect(await other.sql("SELECT id FROM d.t")).toEqual([]);
+  await other.sql(`ALTER TABLE d.t CHANGE c renamed ${after}`);
+  await catchUp(config);
+  expect(await other.sql("SELECT renamed FROM d.t")).toEqual([{ renamed: value }]);
+});
+
+test.each([
+  ["CHANGE y z INT AFTER id", false, { id: "1", x: "10", y: "20" }],
+  ["CHANGE y z INT AFTER id", true, { id: "1", x: "10", z: "20" }],
+  ["RENAME COLUMN x TO z, RENAME COLUMN y TO x", false, { id: "1", x: "20", y: "10" }],
+  ["RENAME COLUMN x TO z, RENAME COLUMN y TO x", true, { id: "1", x: "10", z: "20" }],
+])("after a skipped %s, columns keep their names in the target, where it was run by hand: %s", async (changes, isRun, row) => {
+  const config = await afterSkip("id INT PRIMARY KEY, x INT, y INT", changes, isRun ? `ALTER TABLE d.t ${changes}` : "DO 0");
   await mariadb.sql("INSERT d.t (id, x, z) VALUES (1, 10, 20)");
   await catchUp(config);
   expect(await other.sql("SELECT * FROM d.t")).toEqual([row]);

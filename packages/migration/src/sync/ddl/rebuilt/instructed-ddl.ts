@@ -6,6 +6,7 @@ import {
   type DdlStatement,
   findColumn,
   type QueryEvent,
+  sameName,
   statementRenames,
   type TableDefinition,
   type TableName,
@@ -93,21 +94,18 @@ export class InstructedDdl {
   }
 
   async #skipAlter(alter: AlterTable, event: QueryEvent, signal: AbortSignal): Promise<DdlOutcome> {
-    const { tables, tracker } = this.#options;
-    const before = await tables.track(alter.table.schema ?? event.schema, alter.table.name, signal);
+    const before = await this.#options.tables.track(alter.table.schema ?? event.schema, alter.table.name, signal);
     if (before === null) return nothingDone;
     const back = await this.#renamesBack(alter, before, signal);
     const outcome = this.rebuilt.trackOnly(alter, event);
     if (back.length === 0 || outcome.changes.length === 0) return outcome;
-    const [change] = this.rebuilt.trackOnly({ ...alter, changes: back }, event).changes;
-    if (change?.kind === "tableAltered") return { ...nothingDone, changes: [{ ...change, before }] };
-    // Another column has taken the former name.
-    tracker.setTable(before);
-    return nothingDone;
+    // This fails if another column has taken a former name.
+    const renamed = this.rebuilt.trackOnly({ ...alter, changes: back }, event);
+    return { ...renamed, changes: renamed.changes.map((change) => ({ ...change, before })) };
   }
 
   /** Gives the columns that a skipped ALTER renames their former names, unless the operator has renamed them in the target too. */
-  async #renamesBack({ changes }: AlterTable, { schema, name }: TableDefinition, signal: AbortSignal): Promise<AlterChange[]> {
+  async #renamesBack({ changes }: AlterTable, { schema, name, columns }: TableDefinition, signal: AbortSignal): Promise<AlterChange[]> {
     const { tables, router } = this.#options;
     const renames = changes.flatMap((clause) => {
       if ((clause.kind !== "renameColumn" && clause.kind !== "changeColumn") || retiredBy(clause).length === 0) return [];
@@ -116,7 +114,11 @@ export class InstructedDdl {
     if (renames.length === 0) return [];
     const route = router.route(schema, name);
     const there = (await tables.presentTargetDefinition(route.schema, route.table, signal).catch(nullWhenClosed))?.columns ?? [];
-    return renames.filter(({ from, to }) => findColumn(there, to) !== undefined || findColumn(there, from) === undefined);
+    const isRenamed = ({ from, to }: (typeof renames)[number]) =>
+      findColumn(there, from) !== undefined &&
+      (findColumn(columns, from) === undefined || findColumn(there, to) === undefined) &&
+      (findColumn(there, to) === undefined || renames.some((other) => sameName(other.from, to)));
+    return renames.filter((rename) => !isRenamed(rename));
   }
 
   #outdateRenamed(statement: DdlStatement, event: QueryEvent): DdlOutcome {

@@ -338,20 +338,23 @@ export class RebuiltDdl {
   /** For a statement that must not reach the target. */
   trackOnly(statement: DdlStatement, event: QueryEvent): DdlOutcome {
     const { tracker, tables, collationNames, log } = this.#options;
-    let changes: readonly TrackedChange[] = [];
     // A saved structure is forgotten only if the tracker loses the table.
     for (const { schema = event.schema, name } of statement.kind === "dropTables" ? statement.tables : []) {
       const known = tables.isTracked(schema, name) ? tables.current(schema, name) : null;
       if (known !== null) tracker.setTable(known);
     }
+    tables.forget([]);
     try {
-      changes = tracker.apply(statement, sessionFacts(event, collationNames));
+      return { ...nothingDone, changes: tracker.apply(statement, sessionFacts(event, collationNames)) };
     } catch (error) {
       if (!isCodedError(error)) throw error;
       log.warn("a statement that is left out could not be tracked", { sql: excerpt(event.sql), error });
+      if (statement.kind !== "alterTable") return nothingDone;
+      // The source has run it, so the structure no longer describes its rows.
+      const { schema = event.schema, name } = statement.table;
+      tracker.removeTable(schema, name);
+      return { ...nothingDone, outdated: [{ schema, table: name }] };
     }
-    tables.forget([]);
-    return { ...nothingDone, changes };
   }
 
   /** The engine decides whether the table's foreign keys take effect. */
