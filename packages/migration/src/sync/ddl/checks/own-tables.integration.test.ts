@@ -4,6 +4,7 @@ import { afterAll, beforeAll, expect, test } from "vitest";
 import { loadCopyState } from "../../../copy/copy-store.ts";
 import { endpointOf } from "../../../endpoint.ts";
 import { testSubtask } from "../../../testing/subtask.ts";
+import { operatorsOf, runOperatorCommand } from "../../error-commands.ts";
 import { catchUp, doubtsOf, prepare, warningsOf } from "../../testing/history.ts";
 import { never, world } from "../../testing/running-unit.ts";
 
@@ -97,4 +98,17 @@ test.each(
   });
   await expect(catchUp({ ...usual, shardMode })).rejects.toThrow(/36061.*the source has a view of that name/);
   expect(await target.sql("SELECT id FROM d.mine")).toEqual([{ id: "1" }]);
+});
+
+test.each([
+  ["DROP TABLE t; DROP DATABASE d", "RENAME TABLE d.t TO d.saved", "saved"],
+  ["TRUNCATE t; DROP TABLE IF EXISTS saved", "RENAME TABLE d.t TO d.saved; CREATE TABLE d.t LIKE d.saved", "saved"],
+  ["DROP TABLE t; DROP TABLE IF EXISTS t", "ALTER TABLE d.t COMMENT 'kept'", "t"],
+])("the rows that `binlog replace` has saved outlast %s", async (logged, instead, saved) => {
+  const config = await prepare(source, target, { copied: "CREATE TABLE t SELECT 1 id", logged });
+  const command = { op: "Replace", binlogPos: `${config.meta?.binlogName}:${config.meta?.binlogPos}`, sqls: [instead] } as const;
+  runOperatorCommand(operatorsOf(world, config), command, { sourceId: config.sourceId, flavor: "mariadb" });
+  await using reader = await openConnection(world, endpointOf(config.to), { mode: "bytes" });
+  await expect(catchUp(config, world, await loadCopyState(reader, config, "mariadb"))).rejects.toThrow(/36061.*which has rows/);
+  expect(await target.sql(`SELECT id FROM d.${saved}`)).toEqual([{ id: "1" }]);
 });

@@ -18,6 +18,7 @@ import { type DdlOutcome, merge, nothingDone } from "../ddl-options.ts";
 import { RebuiltDdl, type RebuiltDdlOptions } from "./rebuilt-ddl.ts";
 
 type Create = Extract<DdlStatement, { readonly kind: "createTable" | "createTableLike" }>;
+type Removal = Extract<DdlStatement, { readonly kind: "dropTables" | "truncateTable" }>;
 
 const isCreate = (statement: DdlStatement | undefined): statement is Create =>
   statement?.kind === "createTable" || statement?.kind === "createTableLike";
@@ -61,6 +62,7 @@ export class InstructedDdl {
     const { tracker } = this.#options;
     const outcome = await this.rebuilt.run(instead, event, signal);
     const own = written && withDefaultSchema(written, event.schema);
+    if (own?.kind === "dropTables" || own?.kind === "truncateTable") return merge([outcome, this.#forgetSaved(own, outcome, event)]);
     if (!isCreate(own) && (own?.kind !== "alterTable" || statementRenames(own).length > 0)) return outcome;
     const { schema = event.schema, name } = own.table;
     const first = outcome.changes.find((change) => "table" in change && change.table.schema === schema && change.table.name === name);
@@ -73,6 +75,15 @@ export class InstructedDdl {
     if (logged !== undefined && namesOf(logged) === namesOf(replaced)) return merge([outcome, tracked]);
     tracker.setTable(replaced);
     return outcome;
+  }
+
+  /** The tables in which an operator has saved the rows are not the source's, so later statements must not take them for that. */
+  #forgetSaved(own: Removal, { changes }: DdlOutcome, event: QueryEvent): DdlOutcome {
+    const stays = ({ schema, name }: TableName) => own.kind === "truncateTable" && own.table.schema === schema && own.table.name === name;
+    const made = changes.flatMap((change) => (change.kind === "tableCreated" || change.kind === "tableRenamed" ? change.table : []));
+    const gone = [...made.filter((table) => !stays(table)), ...(own.kind === "dropTables" ? own.tables : [])];
+    const tables = gone.filter((table) => this.#isFollowed(table, event)).map(({ schema = event.schema, name }) => ({ schema, name }));
+    return this.rebuilt.trackOnly({ kind: "dropTables", tables, ifExists: true }, event);
   }
 
   #isFollowed({ schema, name }: TableName, event: QueryEvent): boolean {
