@@ -57,7 +57,7 @@ const isExtreme = (node: Ast.Expression) => node.kind === "call" && extremes.tes
 function isPlainTime(parent: Ast.Expression): boolean {
   const compares = isExtreme(parent) || (parent.kind === "operation" && (twoSided.test(parent.operator) || lists.test(parent.operator)));
   const isNoTime = (node: Ast.Expression) =>
-    node.kind === "literal" && node.type !== "null" && !/^-?\d{1,2}:[0-5]\d(?::[0-5]\d(?:\.\d{1,6})?)?$/.test(String(node.value));
+    node.kind === "literal" && node.type !== "null" && !/^-?\d{1,2}:[0-5]\d(?::[0-5]\d(?:\.\d{1,6})?)?$/.test(node.value);
   return !compares || !subexpressions(parent).some(isNoTime);
 }
 

@@ -4,6 +4,7 @@ import { listTables, sourceTable } from "../../../copy/source/source.ts";
 import { dmErrors } from "../../../errors.ts";
 import { hasRows } from "../../../live/servers.ts";
 import { tableName } from "../../../shard/core/group.ts";
+import { nullWhenClosed } from "../../../target/target-errors.ts";
 import { excerpt } from "../../core/excerpt.ts";
 import { keepsTarget, type Rename, renamesOf } from "../core/rename-evidence.ts";
 import type { PlaceName } from "../core/written-statement.ts";
@@ -105,7 +106,8 @@ export async function refuseRenameOfView(
     const { schema, name } = from;
     if (!tables.isWanted(schema, name) || tables.current(schema, name) !== null) continue;
     const route = router.route(schema, name);
-    if ((await tables.presentTargetDefinition(route.schema, route.table, signal)) !== null && (await isView(options, from, signal)))
+    const there = await tables.presentTargetDefinition(route.schema, route.table, signal).catch(nullWhenClosed);
+    if (there !== null && (await isView(options, from, signal)))
       await refuseIfFilled(options, route, "the task did not write there, since the source has a view of that name", event, signal);
   }
 }
@@ -131,7 +133,8 @@ export async function refuseConditionalChange(
   for (const { schema, name } of names) {
     if (tracker.table(schema, name) !== undefined || tables.wasCopiedBefore(schema, name, event.end)) continue;
     const route = router.route(schema, name);
-    if ((await tables.presentTargetDefinition(route.schema, route.table, signal)) === null || !tables.seenIn(schema).isComplete) continue;
+    const there = await tables.presentTargetDefinition(route.schema, route.table, signal).catch(nullWhenClosed);
+    if (there === null || !tables.seenIn(schema).isComplete) continue;
     await refuseDropOfStrangers(options, schema, [route], event, signal);
   }
 }
