@@ -129,6 +129,9 @@ export function taskWarnings(shape: TaskShape): string[] {
   for (const { "source-id": source, "block-allow-list": list, "black-white-list": old } of shape["mysql-instances"])
     if (list !== "" && old !== "" && old !== list)
       warnings.push(`${source} names \`block-allow-list\` ${list}, so its \`black-white-list\` ${old} is ignored; make one list of both`);
+  for (const name of Object.keys(shape["black-white-list"]))
+    if (Object.hasOwn(shape["block-allow-list"], name))
+      warnings.push(`\`black-white-list\` ${name} is ignored, since a \`block-allow-list\` has the same name; make one list of both`);
   for (const [name, rule] of Object.entries(shape.filters)) {
     const { events, sqlPatterns } = filterKeys.read(rule, `filters.${name}`);
     if (events.length + sqlPatterns.length === 0)

@@ -73,6 +73,9 @@ describe("task.yaml", () => {
       "s-1 names `block-allow-list` shop, so its `black-white-list` old is ignored; make one list of both",
     ]);
     expect(parseTask(task(lists, ", black-white-list: old")).warnings).toEqual([]);
+    expect(parseTask(task(lists.replace("old", "shop"), ", black-white-list: shop")).warnings).toEqual([
+      "`black-white-list` shop is ignored, since a `block-allow-list` has the same name; make one list of both",
+    ]);
   });
 
   test("a filter that names no events is reported", () => {
