@@ -6,6 +6,7 @@
 import { type Connection, type ResultSet } from "@skein/mysql";
 import type { SubtaskConfig } from "../config/subtask-config.ts";
 import { metaTable, metaTableOptions, textLiteral, textOf } from "../target/core/meta-tables.ts";
+import type { Target } from "../target/target.ts";
 import { isMissingTable } from "../target/target-errors.ts";
 import { type Circle, circlesOf, mayHaveCircles } from "./core/circles.ts";
 import { emptyGroup, type Group, type Rules, type TableRef } from "./core/group.ts";
@@ -43,6 +44,13 @@ export function createShardTables({ metaSchema, name }: ShardTask): string[] {
   PRIMARY KEY (\`id\`)
 ) ${metaTableOptions}`,
   ];
+}
+
+export function groupStoreOf(target: Target, task: ShardTask, signal: AbortSignal): GroupStore {
+  return new GroupStore(
+    { query: (sql) => target.query(sql, signal), transaction: (body) => target.transactionWith(body, { signal, repeat: () => [] }) },
+    task,
+  );
 }
 
 export class GroupStore {

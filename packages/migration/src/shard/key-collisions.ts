@@ -94,7 +94,7 @@ export class KeyCollisions implements Disposable {
     });
     for (const subtask of subtasks) {
       try {
-        for (const other of await this.#shardsOf(subtask)) {
+        for (const other of await this.shardsOf(subtask)) {
           const isItself = addressOf(subtask) === addressOf(this.#config) && isSameTable(other, shard);
           if (isItself || !isSameTable(other.route, shard.route) || (await this.#select(subtask, other, key)).rows.length === 0) continue;
           return this.#names(shard, subtask, other).toSorted().join(" and ");
@@ -110,12 +110,22 @@ export class KeyCollisions implements Disposable {
     return (this.#subtasks ??= await this.#readSubtasks(this.#signal));
   }
 
+  /** In the worker's own source. Null if it does not answer. */
+  async ask(sql: ByteString): Promise<ResultSet | null> {
+    try {
+      return await (await this.#connect(this.#config)).query(sql, this.#signal);
+    } catch (error) {
+      this.#doubt(this.#config, error);
+      return null;
+    }
+  }
+
   [Symbol.dispose](): void {
     for (const connection of this.#connections.values()) connection.destroy();
   }
 
   async #refuseIn(subtask: SubtaskConfig, shard: RoutedShard, key: KeyValues, own: ResultSet): Promise<void> {
-    for (const other of await this.#shardsOf(subtask)) {
+    for (const other of await this.shardsOf(subtask)) {
       if (!isSameTable(other.route, shard.route)) continue;
       const [row] = rowsNotIn(await this.#select(subtask, other, key), own);
       if (row === undefined) continue;
@@ -139,7 +149,7 @@ export class KeyCollisions implements Disposable {
     return [shardName({ ...shard, source: first.sourceId }), shardName({ ...other, source: subtask.sourceId })];
   }
 
-  async #shardsOf(subtask: SubtaskConfig): Promise<readonly RoutedShard[]> {
+  async shardsOf(subtask: SubtaskConfig): Promise<readonly RoutedShard[]> {
     const known = this.#shards.get(subtask.sourceId);
     if (known !== undefined) return known;
     const shards = routedTables({ subtask, tables: await listTables(await this.#connect(subtask), this.#signal) });

@@ -8,6 +8,7 @@ import type { OnlineDdl } from "../filter/core/online-ddl.ts";
 import { type Router, suggestsEarlierShards } from "../filter/core/router.ts";
 import { hasRows } from "../live/servers.ts";
 import type { Operators } from "../sync/core/operators.ts";
+import type { RowWarnings } from "../sync/guards/row-warnings.ts";
 import type { EventPlace, LogOrder } from "../sync/log/core/log-order.ts";
 import type { NetChanges } from "../sync/rows/core/net-changes.ts";
 import { keyOf } from "../sync/rows/core/table-key.ts";
@@ -26,9 +27,11 @@ import { inPortions } from "./core/key-values.ts";
 import { refOf } from "./core/parts.ts";
 import { replicatedKeys } from "./core/replicated-keys.ts";
 import { structureOf } from "./core/structure.ts";
+import { takenKeys } from "./core/taken-keys.ts";
 import { noWaits, stillWaiting, type Waits, waitsOf } from "./core/waits.ts";
-import { createShardTables, GroupStore } from "./group-store.ts";
+import { createShardTables, type GroupStore, groupStoreOf } from "./group-store.ts";
 import { KeyCollisions, protectsShards, type TaskSubtasks } from "./key-collisions.ts";
+import { guardFormerRows } from "./replayed-rows.ts";
 
 export interface SourceShardsOptions {
   readonly world: World;
@@ -40,6 +43,7 @@ export interface SourceShardsOptions {
   readonly router: Router;
   readonly online: OnlineDdl | null;
   readonly operators: Operators;
+  readonly warnings: Pick<RowWarnings, "raise">;
   /** The stream starts at a time, so what earlier runs have left says nothing. */
   readonly isAnew: boolean;
   readonly checkpoint: Position;
@@ -53,10 +57,7 @@ const idlePollMs = 1000;
 /** Null for a task without `shard-mode`. */
 export async function openSourceShards(options: SourceShardsOptions, signal: AbortSignal): Promise<SourceShards | null> {
   const { target, config, order, flavor, isAnew } = options;
-  const store = new GroupStore(
-    { query: (sql) => target.query(sql, signal), transaction: (body) => target.transactionWith(body, { signal, repeat: () => [] }) },
-    config,
-  );
+  const store = groupStoreOf(target, config, signal);
   if (config.shardMode !== "") await target.ensure(createShardTables(config), signal);
   const holds = new Holds(order, isAnew ? "" : await store.holdsText(config.sourceId), flavor);
   if (config.shardMode !== "") return new SourceShards(options, store, holds);
@@ -224,19 +225,24 @@ export class SourceShards {
     const { world, config, target, router, subtasks = async () => [config] } = this.#options;
     if (isSafeOnly && (config.syncer.safeMode || !protectsShards(config))) return;
     using collisions = new KeyCollisions(world, config, subtasks, signal);
-    for (const [{ sourceSchema: schema, sourceTable: table }, keys] of replicatedKeys(changes, isSafeOnly)) {
+    for (const [plan, keys] of replicatedKeys(changes, isSafeOnly)) {
+      const { sourceSchema: schema, sourceTable: table } = plan;
       const shard = { schema, table, route: router.route(schema, table) };
       const portions = keys.flatMap((key) => [...inPortions(key)]);
       if (portions.length === 0 || !(await this.isMerged(shard))) continue;
+      let meetsStrangers = false;
       for (const key of portions) {
         // Of two rows in one batch, neither is in the target.
-        const { doubt } = await (changes.hasSharedKeys
+        const { hasStrangers, doubt } = await (changes.hasSharedKeys
           ? collisions.refuseAmongShards(shard, key)
           : collisions.refuse(shard, key, (sql) => target.query(sql, signal)));
+        meetsStrangers ||= hasStrangers && doubt === null;
         if (doubt === null) continue;
         world.log.warn("keys of a merged table were not compared with all shards", { task: config.name, schema, table, reason: doubt });
         break;
       }
+      if (meetsStrangers)
+        await guardFormerRows({ ...this.#options, collisions }, shard, plan, takenKeys(changes, plan, isSafeOnly), signal);
     }
   }
 

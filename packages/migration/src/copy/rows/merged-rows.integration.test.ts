@@ -99,6 +99,20 @@ test.each(["", "--consistency auto"])("equal rows and those of an earlier task a
   expect(await merged()).toEqual(await shards());
 });
 
+test.each([
+  ["dropped", "DROP TABLE a.t", {}],
+  ["taken out of the task", "DO 0", { blockAllowList: { ...emptyTableFilter, doDbs: ["a"], ignoreTables: [{ schema: "a", table: "t" }] } }],
+])("a shard is not copied over the rows of one that was %s", async (_how, sql, change) => {
+  await source.sql("INSERT b.t VALUES (1501, 'other', 0)");
+  await copy(shard("a"));
+  await source.sql(sql);
+  const subtasks = async () => [shard("a", {}, change), shard("b")];
+  await expect(copy(shard("b"), { subtasks })).rejects.toMatchObject(collision("may be its only copy"));
+  await target.sql("UPDATE merged.t SET id = -id WHERE id = 1501");
+  await copy(shard("b"), { subtasks });
+  expect(await target.sql("SELECT name FROM merged.t WHERE ABS(id) = 1501 ORDER BY id")).toEqual([{ name: "é1501" }, { name: "other" }]);
+});
+
 test("a copy does not continue into a merged table that has lost the rows of several sources", async () => {
   for (const id of ["a", "b"]) await copy(shard(id));
   await target.sql("TRUNCATE merged.t; UPDATE dm_meta.t_copy_table SET state = 'copying' WHERE cp_table = 't'");

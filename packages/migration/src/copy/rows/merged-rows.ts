@@ -18,6 +18,7 @@ import { dmErrors } from "../../errors.ts";
 import type { Route } from "../../filter/core/router.ts";
 import { isIdOfAny } from "../../live/saved-scopes.ts";
 import { inPortions, type KeyValues, keyCondition } from "../../shard/core/key-values.ts";
+import { formerRowError, mayHaveFormerRows } from "../../shard/former-rows.ts";
 import { KeyCollisions, protectsShards, type RoutedShard } from "../../shard/key-collisions.ts";
 import { textLiteral, textOf } from "../../target/core/meta-tables.ts";
 import { literalOfOtherKind } from "../../target/core/string-forms.ts";
@@ -92,6 +93,8 @@ export async function writeAmongOthers(
     if (count === 0) return;
     const reason = doubt ?? (hasStrangers && absent.length > 0 ? `source ${absent.join(", ")} is no longer in the task` : null);
     if (reason !== null) throw collisionError(table, `${textOf(refusal.message)}; ${reason}`);
+    if (hasStrangers && (await mayHaveFormerRows({ ...run, collisions }, table.route, signal)))
+      throw formerRowError(table.route, `a row of ${quoteTable(table.schema, table.table)} meets another (${textOf(refusal.message)})`);
     const sharers = reading.isFolded === true ? null : await collisions.sharers(table, key);
     if (sharers !== null) {
       const name = quoteTable(table.route.schema, table.route.table);

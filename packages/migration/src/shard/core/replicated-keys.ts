@@ -33,7 +33,7 @@ export function replicatedKeys(changes: NetChanges, isSafeOnly: boolean): Map<Ta
   return new Map([...writes].map(([plan, all]) => [plan, keysOf(plan).map((key) => movedValues(key, all))]));
 }
 
-function keysOf({ keys, columns }: TablePlan): PlanColumn[][] {
+export function keysOf({ keys, columns }: TablePlan): PlanColumn[][] {
   return keys.filter((parts) => parts !== null).map((parts) => parts.map((part) => columns[part] as PlanColumn));
 }
 

@@ -68,7 +68,21 @@ async function openTables(unit: UnitParts, run: Run, { eventFilter, expressionFi
   const pending = new PendingAlters({ history, flavor, sourceVersion, lowerCaseTableNames, position });
   if (run.replayEnd !== null) await refuseReplayedAlters(pending, run.replayEnd, filter, signal);
   const shards = await openSourceShards(
-    { world, config, flavor, target, order, router, online, operators, isAnew, checkpoint: start, sourceEnd: run.master, subtasks },
+    {
+      world,
+      config,
+      flavor,
+      target,
+      order,
+      router,
+      online,
+      operators,
+      isAnew,
+      checkpoint: start,
+      sourceEnd: run.master,
+      subtasks,
+      warnings,
+    },
     signal,
   );
   const targets = new TargetDefinitions({ target, foldName: run.foldName });
