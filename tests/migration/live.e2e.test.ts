@@ -145,3 +145,25 @@ test("a merged table that was given up during its copy is not added on top of it
   expect(await live.ids("twice.a"), "after the error's advice").toHaveLength(3000);
   await must("stop-task", "twice");
 });
+
+test("a paused task takes `binlog skip` and keeps it through restarts of its worker", async () => {
+  const { from, file, must, cluster } = live;
+  const restart = async () => {
+    await cluster.workers[0]?.kill("SIGKILL");
+    cluster.workers[0]?.restart();
+    await expect.poll(() => live.dmctl("binlog", "list", "saved"), patience).toMatch(/"sources": \[\s+\{\s+"result": true/);
+  };
+  await from.query("CREATE DATABASE saved; CREATE TABLE saved.t (id INT PRIMARY KEY) SELECT 1 id");
+  await must("start-task", await file("saved", ["t"]));
+  await live.applied("saved");
+  await must("pause-task", "saved");
+  await restart();
+  const [end] = await from.query("SHOW MASTER STATUS");
+  await from.query("DROP TABLE saved.t");
+  expect(await must("binlog", "skip", "saved", "-b", `${end?.["File"]}:${end?.["Position"]}`)).not.toContain('"result": false');
+  await restart();
+  await must("resume-task", "saved");
+  await live.applied("saved");
+  expect(await live.ids("saved.t")).toEqual([1]);
+  await must("stop-task", "saved");
+});

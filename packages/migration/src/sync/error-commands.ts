@@ -14,7 +14,7 @@ import { asCodedError, dmErrors, handlingOf, isServerFault } from "../errors.ts"
 import { binlogWords } from "../shard/core/verdict.ts";
 import { duplicateIn } from "../target/target-errors.ts";
 import { excerpt } from "./core/excerpt.ts";
-import { Operators } from "./core/operators.ts";
+import { type OperatorStore, Operators } from "./core/operators.ts";
 import { keyOf } from "./rows/core/table-key.ts";
 
 export interface OperatorCommand {
@@ -44,6 +44,30 @@ export function operatorsOf(world: World, config: Pick<SubtaskConfig, "name" | "
   const operators = known?.startId === startId ? known.operators : new Operators();
   all.set(key, { startId, operators });
   return operators;
+}
+
+interface InstructedStream {
+  readonly world: World;
+  readonly config: Pick<SubtaskConfig, "name" | "sourceId">;
+  readonly startId?: number | undefined;
+  readonly instructions?: OperatorStore | undefined;
+}
+
+/** With those that an earlier worker has saved. */
+export function restoredOperators({ world, config, startId, instructions }: InstructedStream): Operators {
+  const operators = operatorsOf(world, config, startId);
+  const saved = instructions?.take(config.sourceId) ?? null;
+  if (saved !== null) operators.restore(saved);
+  return operators;
+}
+
+/** Returns the text to display, once the instruction is saved. */
+export async function instruct(stream: InstructedStream, command: OperatorCommand, flavor: "mysql" | "mariadb"): Promise<string> {
+  const { sourceId } = stream.config;
+  const operators = restoredOperators(stream);
+  const answer = runOperatorCommand(operators, command, { sourceId, flavor });
+  if (command.op !== "List") await stream.instructions?.save(sourceId, operators.list());
+  return answer;
 }
 
 /** Returns the text to display. */

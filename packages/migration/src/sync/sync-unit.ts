@@ -4,7 +4,7 @@ import type { Position } from "@skein/mysql";
 import { selectionOf } from "../filter/core/table-selection.ts";
 import { openTarget } from "../target/target.ts";
 import type { Unit, UnitStatus } from "../unit.ts";
-import { type OperatorCommand, operatorsOf, runOperatorCommand, withPlace } from "./error-commands.ts";
+import { instruct, type OperatorCommand, restoredOperators, withPlace } from "./error-commands.ts";
 import { Guards } from "./guards/guards.ts";
 import { LogOrder } from "./log/core/log-order.ts";
 import { warnOfMissingBinlog } from "./log/missing-binlog.ts";
@@ -50,15 +50,12 @@ class Syncer implements SyncUnit {
     const link = new SourceLink(world, config);
     const order = new LogOrder(config.enableGtid ? "gtid" : "file");
     const flavor = config.flavor === "" ? "mysql" : config.flavor;
-    const operators = operatorsOf(world, config, options.startId);
-    const saved = options.instructions?.take(config.sourceId) ?? null;
-    if (saved !== null) operators.restore(saved);
     this.#unit = {
       ...options,
       log,
       link,
       order,
-      operators,
+      operators: restoredOperators(options),
       progress: new Progress(world, log, link, order),
       guards: new Guards(world, log, config),
       latest: { flavor, epoch: 0, copy: null, target: null, applier: null, statements: null, reader: null, shards: null },
@@ -146,11 +143,9 @@ class Syncer implements SyncUnit {
   }
 
   async handleError(command: OperatorCommand): Promise<string> {
-    const { config, operators, instructions, latest } = this.#unit;
+    const { operators, latest } = this.#unit;
     if (latest.applier !== null && !this.#hasFailed) operators.noteApplied(latest.applier.applied);
-    const answer = runOperatorCommand(operators, command, { sourceId: config.sourceId, flavor: latest.flavor });
-    if (command.op !== "List") await instructions?.save(config.sourceId, operators.list());
-    return answer;
+    return await instruct(this.#unit, command, latest.flavor);
   }
 
   async operateSchema(command: SchemaCommand): Promise<string> {

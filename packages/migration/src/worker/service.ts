@@ -63,7 +63,8 @@ function sourceService(options: SourceOptions): Readonly<Record<string, UnaryHan
         const subtask = subtaskOf(source, text(request, "task"));
         const op = text(request, "op") as Parameters<SyncControl["handleError"]>[0]["op"];
         const binlogPos = text(request, "binlogPos");
-        const answer = await syncControlOf(subtask).handleError({ op, binlogPos, sqls: (request["sqls"] as string[] | undefined) ?? [] });
+        const command = { op, binlogPos, sqls: (request["sqls"] as string[] | undefined) ?? [] };
+        const answer = (await source.instructPaused(subtask.name, command)) ?? (await syncControlOf(subtask).handleError(command));
         // An instruction that fixes the current error resumes the subtask automatically.
         if (op !== "List" && subtask.state.stage === "Paused" && subtask.state.result?.isCanceled === false) source.resume(subtask.name);
         return answer;

@@ -8,7 +8,9 @@ import { type Comparison, decodeHexKey, follow, type KeyValue, type Metastore, m
 import type { SourceConfig } from "../config/source-config.ts";
 import { sourceFromToml } from "../config/stored.ts";
 import type { Origin, StartOptions, SubtaskConfig } from "../config/subtask-config.ts";
+import { doesSync } from "../config/task-mode.ts";
 import { dmErrors } from "../errors.ts";
+import { instruct, type OperatorCommand } from "../sync/error-commands.ts";
 import type { UnitStatus } from "../unit.ts";
 import { SourceValidations } from "../validation/source-validations.ts";
 import { type CliArgsValue, encode, keys, prefixes, type StageValue } from "../wire/keys.ts";
@@ -143,6 +145,15 @@ export class SourceWorker implements AsyncDisposable {
   /** Acts like `resume-task`, after an operator has changed a failed subtask. */
   resume(name: string): void {
     this.#command(name, "Running");
+  }
+
+  /** For a subtask that was paused before this worker got it, and so has no unit to tell. Null for any other. */
+  async instructPaused(name: string, command: OperatorCommand): Promise<string | null> {
+    const entry = this.#entries.get(name);
+    if (entry?.subtask.state.stage !== "Paused" || entry.subtask.config !== null) return null;
+    const { config } = await this.#readConfig(entry);
+    const stream = { world: this.#options.world, config, startId: entry.startId, instructions: entry.instructions };
+    return doesSync(config) ? await instruct(stream, command, config.flavor === "" ? "mysql" : config.flavor) : null;
   }
 
   /** Restarts a subtask from its checkpoint, with the configuration that is now stored. One that was told to rest is left alone. */
