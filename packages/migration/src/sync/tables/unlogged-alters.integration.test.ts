@@ -156,3 +156,14 @@ test.each([
   await catchUp(config);
   expect(await other.sql("SELECT y FROM d.n ORDER BY id")).toEqual([{ y: "20" }, { y: "30" }]);
 });
+
+test("after a skipped CREATE OR REPLACE, rows are read by the new table's columns", async () => {
+  const logged = "ALTER TABLE t COMMENT 'tracked'";
+  const config = await prepare(mariadb, other, { copied: "CREATE TABLE t (id INT PRIMARY KEY, x INT, y INT)", logged });
+  const running = start(config);
+  onTestFinished(running.kill);
+  await skipNext(running, config, mariadb, "CREATE OR REPLACE TABLE d.t (id INT PRIMARY KEY, y INT, x INT)");
+  await mariadb.sql("INSERT d.t (id, x, y) VALUES (1, 10, 20)");
+  await synced(running, config);
+  expect(await other.sql("SELECT x, y FROM d.t")).toEqual([{ x: "10", y: "20" }]);
+});
