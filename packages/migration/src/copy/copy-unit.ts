@@ -31,6 +31,7 @@ import { momentWarnings, readStorage, type Storage } from "./checks/one-moment.t
 import { doubtOverwrittenRows } from "./checks/overwritten-rows.ts";
 import { sampleWarnings } from "./checks/sampled-rows.ts";
 import { showCopied, tableDifferences } from "./checks/table-differences.ts";
+import { translationRisks } from "./checks/target-risks.ts";
 import { type CopyRun, type CopyTable, move, saveWhole, type TableReading } from "./copy-run.ts";
 import { type CopyTableRow, createCopyStore, createCopyTables } from "./copy-store.ts";
 import { argumentsOf, askedTables, type Consistency } from "./core/extra-args.ts";
@@ -498,5 +499,6 @@ async function fullTaskWarnings(
     ...(await tableDifferences({ ...run, log }, copied, signal)),
     ...(await sourceWork(() => sampleWarnings(run, source, signal), signal)),
     ...(await computedRowWarnings(run, definitions, timing, signal)),
+    ...translationRisks(run),
   ];
 }

@@ -31,6 +31,16 @@ export async function warnOfOtherWriters(run: Run, tables: Iterable<{ readonly r
   for (const risk of [...(isLast ? sameTables : []), ...programs]) await storeWarning(run, risk.detail, risk, signal);
 }
 
+/** For a `full` task, whose source may have changed these tables since the prechecks. */
+export function translationRisks({ tables, target, flavor }: CopyRun): CodedError[] {
+  const dialect = dialectOf(target);
+  const created = tables.flatMap(({ row }) => (row.isTargetOurs ? (row.definition ?? []) : []));
+  return [
+    ...collationRisks(created.flatMap(collationsOf), [flavor], dialect, target.collations),
+    ...(flavor === dialect ? [] : storageRisks(created, dialect)),
+  ];
+}
+
 /** The collations, storage options, database defaults and cascades of a dump that the target does not have. */
 export async function dumpRisks(
   { config, target, flavor }: Pick<Run, "config" | "target"> & { readonly flavor: ServerFlavor },

@@ -19,6 +19,7 @@ import { ToolRuns } from "../online/tool-runs.ts";
 import { isCreatedByTool, isSwappedNext } from "../online/tool-steps.ts";
 import { keyOf } from "../rows/core/table-key.ts";
 import { refuseRowStatement, refuseWritingQuery, warnOfSkippedRows } from "../rows/row-statements.ts";
+import { warnOfCopiedChanges } from "./checks/copied-changes.ts";
 import { warnOfFilteredRows } from "./checks/filtered-rows.ts";
 import { strictForKeptRows, warnOfCascadeIntoKept, warnOfNewCascades } from "./checks/kept-rows.ts";
 import { warnOfOvertakenFilters } from "./checks/overtaken-filters.ts";
@@ -109,6 +110,7 @@ export class DdlHandler {
       definitions.mark(concernedNames(outline, event.schema));
       warnOfFilteredRows(this.#options, outline, event);
       warnOfSystemNames(this.#options, outline, event);
+      await warnOfCopiedChanges(this.#options, this.#charsets, outline, event, signal);
       warnOfOvertakenFilters(this.#options, () => logged.tryStatements(), event);
     }
     if (outline?.what.endsWith("database") === true)

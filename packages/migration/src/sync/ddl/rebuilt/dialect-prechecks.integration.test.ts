@@ -1,16 +1,19 @@
 /** What the target's family or version cannot have, and how the prechecks and the status name it. */
 
+import { openConnection } from "@skein/mysql";
 import { type DatabaseServer } from "@skein/servers";
-import { expect, test } from "vitest";
+import { expect, onTestFinished, test } from "vitest";
 import { checkTask } from "../../../check/check-task.ts";
+import { loadCopyState } from "../../../copy/copy-store.ts";
 import { createCopyUnit } from "../../../copy/copy-unit.ts";
+import { endpointOf } from "../../../endpoint.ts";
 import { asCodedError } from "../../../errors.ts";
 import { withNextStep } from "../../../next-step.ts";
 import { testSubtask } from "../../../testing/subtask.ts";
 import { oneRow } from "../../testing/dialect-histories.ts";
 import { mariadb10, mariadb11, mysql8, mysql9, useFourServers } from "../../testing/four-servers.ts";
 import { catchUp, check, doubtsOf, prepare, warningsOf } from "../../testing/history.ts";
-import { never, world } from "../../testing/running-unit.ts";
+import { comparedWarnings, never, start, synced, world } from "../../testing/running-unit.ts";
 
 useFourServers();
 
@@ -149,4 +152,30 @@ test("a cascade from a CHAR without padding into a VARCHAR is named by the prech
     CREATE TABLE c (k VARCHAR(9), FOREIGN KEY (k) REFERENCES p (k) ON DELETE SET NULL)`;
   const config = await prepare(mysql8, mariadb10, { copied, logged: "DO 0" });
   expect((await checkTask(world, [{ ...config, mode: "all", name: "fresh" }])).text).toMatch(/26130.*`d`.`c`.`k`/);
+});
+
+test.each(["all", "full"] as const)("what MySQL lacks for a statement during the copy is in the status in mode %s", async (mode) => {
+  await prepare(mariadb10, mysql9, { copied: "DO 0", logged: "CREATE TABLE a SELECT 1 id; CREATE TABLE z (id INT PRIMARY KEY)" });
+  await mysql9.sql("DROP DATABASE dm_meta");
+  const usual = testSubtask(mariadb10, mysql9, { mode });
+  const config = { ...usual, dumper: { ...usual.dumper, threads: 1 } };
+  // The first wait comes before the copy has begun.
+  const statements = ["DO 0", "ALTER TABLE d.z ADD y YEAR(2); CREATE TABLE d.n (s VARCHAR(9) COLLATE utf8mb4_uca1400_as_cs)"];
+  const pace = async () => {
+    for (const sql of statements.splice(0, 1)) await mariadb10.sql(sql);
+  };
+  await using copy = createCopyUnit(world, config, { worker: "w1", pace });
+  await copy.run(never);
+  const replicated = async () => {
+    await using reader = await openConnection(world, endpointOf(config.to), { mode: "bytes" });
+    const running = start(config, "w1", world, await loadCopyState(reader, config, "mariadb"));
+    onTestFinished(running.kill);
+    await synced(running, config);
+    return await comparedWarnings(running);
+  };
+  const status = copy.status();
+  const warnings = mode === "full" && status.kind === "Load" ? status.load.warnings : await replicated();
+  const details = warnings?.map(({ detail }) => detail).join("\n");
+  expect(details).toContain("`d`.`z` differently: type year(2) becomes year");
+  if (mode === "all") expect(details).toContain("utf8mb4_uca1400_as_cs gets utf8mb4_0900_as_cs");
 });
