@@ -179,3 +179,13 @@ test.each(["all", "full"] as const)("what MySQL lacks for a statement during the
   expect(details).toContain("`d`.`z` differently: type year(2) becomes year");
   if (mode === "all") expect(details).toContain("utf8mb4_uca1400_as_cs gets utf8mb4_0900_as_cs");
 });
+
+test("the collation of a database whose creation a filter ignores is named with its first table", async () => {
+  const logged = "CREATE DATABASE n COLLATE utf8mb4_uca1400_as_cs; CREATE TABLE n.t (s VARCHAR(9))";
+  const config = await prepare(mariadb10, mysql9, { copied: "DO 0", logged });
+  const filters = [{ schemaPattern: "n", tablePattern: "", events: ["create database"], sqlPatterns: [], action: "Ignore" as const }];
+  await mysql9.sql("CREATE DATABASE n COLLATE utf8mb4_0900_as_cs");
+  const warnings = await doubtsOf({ ...config, filters });
+  for (const server of [mariadb10, mysql9]) await server.sql("DROP DATABASE n");
+  expect(warnings).toContainEqual(expect.objectContaining({ code: 26144, detail: expect.stringContaining("utf8mb4_uca1400_as_cs gets") }));
+});

@@ -313,8 +313,12 @@ export class RebuiltDdl {
   }
 
   #warnOfCollations(changes: readonly TrackedChange[]): void {
-    const { tracker, target, definitions } = this.#options;
-    const collations = changes.flatMap((change) => newCollations(change, (schema) => tracker.schema(schema)?.collation));
+    const { tracker, target, definitions, eventFilter } = this.#options;
+    const named = (schema: string) =>
+      ["create database", "alter database"].every((eventType) => eventFilter.decide({ schema, table: "", eventType }) === "do")
+        ? tracker.schema(schema)?.collation
+        : undefined;
+    const collations = changes.flatMap((change) => newCollations(change, named));
     for (const risk of collationRisks(collations, [this.#options.flavor], this.#dialect, target.collations))
       definitions.warn(risk.detail, () => risk);
   }
