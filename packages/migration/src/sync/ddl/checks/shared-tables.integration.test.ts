@@ -5,6 +5,7 @@ import { type DatabaseServer, startMariadb } from "@skein/servers";
 import { afterAll, beforeAll, expect, onTestFinished, test } from "vitest";
 import type { RouteRule, SubtaskConfig } from "../../../config/subtask-config.ts";
 import { loadCopyState } from "../../../copy/copy-store.ts";
+import { createCopyUnit } from "../../../copy/copy-unit.ts";
 import { endpointOf } from "../../../endpoint.ts";
 import { expectSources } from "../../../shard/task-locks.ts";
 import { testSubtask } from "../../../testing/subtask.ts";
@@ -379,6 +380,38 @@ test("tables that a table rule leaves in their schema, and those that it takes o
   expect(await target.sql("SELECT g.t.id AS u, s.id AS stays, h.t.id AS late, d.t.v FROM g.t, e.stays s, h.t, d.t")).toEqual([
     { u: "2", stays: "3", late: "4", v: null },
   ]);
+});
+
+/** Copies with the task itself, which then knows all its tables. `meanwhile` runs once the copy has begun. */
+async function afterOwnCopy(routes: readonly RouteRule[], meanwhile: string) {
+  await Promise.all([source, target].map((server) => server.sql("DROP DATABASE IF EXISTS e")));
+  await prepare(source, target, { copied: "DO 0", logged: "CREATE TABLE t (id INT PRIMARY KEY)" });
+  await target.sql("DROP DATABASE dm_meta");
+  const config = testSubtask(source, target, { mode: "all", routes });
+  const statements = ["DO 0", meanwhile];
+  const pace = async () => {
+    for (const sql of statements.splice(0, 1)) await source.sql(sql);
+  };
+  await using unit = createCopyUnit(world, config, { worker: "w1", pace });
+  await unit.run(never);
+  await using reader = await openConnection(world, endpointOf(config.to), { mode: "bytes" });
+  const running = start(config, "w1", world, await loadCopyState(reader, config, "mariadb"));
+  onTestFinished(running.kill);
+  await synced(running, config);
+  return { config, running };
+}
+
+test("a table that comes to share a target during the copy is a warning", async () => {
+  const routes = [{ ...merged, schemaPattern: "d", tablePattern: "t", targetTable: "u" }];
+  const { running } = await afterOwnCopy(routes, "CREATE TABLE d.u LIKE d.t");
+  expect(await comparedWarnings(running)).toMatchObject([{ code: 36177 }]);
+});
+
+test("DROP DATABASE passes if the tables that a table rule has put elsewhere are another schema's by now", async () => {
+  const { config, running } = await afterOwnCopy([{ ...intoD, tablePattern: "*" }], "DO 0");
+  await source.sql("CREATE DATABASE e; CREATE TABLE e.u SELECT 1 id; RENAME TABLE e.u TO d.u; DROP DATABASE e");
+  await synced(running, config);
+  expect(await target.sql("SELECT id FROM d.u")).toEqual([{ id: "1" }]);
 });
 
 test("DROP DATABASE stops the task if a table rule has put rows elsewhere", async () => {

@@ -16,7 +16,7 @@ import { hasOtherExtracts } from "../../../extracted/others-rows.ts";
 import { type Route, suggestsEarlierShards } from "../../../filter/core/router.ts";
 import { hasRows } from "../../../live/servers.ts";
 import { changesCascades } from "../../../shard/core/cascades.ts";
-import { shardName, tableName } from "../../../shard/core/group.ts";
+import { shardName, type TableRef, tableName } from "../../../shard/core/group.ts";
 import { refilledColumns, unevenColumns, valueLoss } from "../../../shard/core/value-loss.ts";
 import type { TaskTable } from "../../../shard/task-tables.ts";
 import { bytesOf } from "../../../target/core/meta-tables.ts";
@@ -109,7 +109,7 @@ export async function warnOfLeftovers(options: DdlHandlerOptions, table: PlaceNa
 }
 
 /** The prechecks see only the merges that exist at the start. A route that gives one name to a pattern asks for later ones too. */
-async function warnOfNewMerge(options: DdlHandlerOptions, table: PlaceName, route: Route, signal: AbortSignal): Promise<void> {
+export async function warnOfNewMerge(options: DdlHandlerOptions, table: PlaceName, route: Route, signal: AbortSignal): Promise<void> {
   const { shards, router, taskTables, definitions } = options;
   if (shards !== null || !router.sourcesOf(table.schema, route).isComplete) return;
   const target = tableName(route);
@@ -217,12 +217,16 @@ export async function refuseSharedSchema(
   await beforeExecute();
   const present = await listTables(target, signal);
   // An incremental task has not seen the tables without changes, which may go by the target's names.
-  const own = [...present.map(({ table }) => table), ...tables.seenIn(schema).names].map((table) => router.route(schema, table));
+  const seen = tables.seenIn(schema);
+  const filled = new Set(seen.names.map((table) => foldName(tableName(router.route(schema, table)))));
+  const mayHaveFilled = (there: TableRef) =>
+    router.mayFill(schema, there, foldName) && (!seen.isComplete || filled.has(foldName(tableName(there))));
+  const own = [...present.map(({ table }) => table), ...seen.names].map((table) => router.route(schema, table));
   const routes = Map.groupBy(own, (route) => foldName(tableName(route)));
   for (const there of present) {
     const name = tableName(there);
     let problem: string | null = null;
-    if (!isDropped(there.schema)) problem = router.mayFill(schema, there, foldName) ? `it would leave its rows in ${name}` : null;
+    if (!isDropped(there.schema)) problem = mayHaveFilled(there) ? `it would leave its rows in ${name}` : null;
     else if (isDropped(target.metaSchema)) problem = `it would drop ${dropped}, which holds the checkpoints`;
     else if (sharer !== undefined) problem = `it would drop ${dropped}, where ${shardName(sharer)} goes too`;
     else if (!tables.isWanted(schema, there.table)) problem = `it would also drop ${name}, which the task does not migrate`;
