@@ -43,8 +43,8 @@ export class SchemaCharsets {
     let there: Charset | null = null;
     for (const to of router.schemasOf(schema)) there ??= await this.#ofTarget(to, signal);
     if (present === null || there === null || present.collation === there.collation) return present;
-    // Until a pending ALTER DATABASE is replicated, the target still has the source's old defaults.
-    return (await this.#isAlteredLater(schema, signal)) ? there : present;
+    // Until a pending change of them is replicated, the target still has the source's old defaults.
+    return (await this.#isChangedLater(schema, present, signal)) ? there : present;
   }
 
   /**
@@ -55,7 +55,7 @@ export class SchemaCharsets {
     const { schema } = table;
     if (this.#followed.has(schema)) return true;
     const present = await this.#ofSource(schema, signal);
-    if (!(await this.#isAlteredLater(schema, signal))) {
+    if (!(await this.#isChangedLater(schema, present, signal))) {
       this.follow(schema, present);
       return true;
     }
@@ -91,11 +91,13 @@ export class SchemaCharsets {
     else this.#followed.set(schema, charset);
   }
 
-  async #isAlteredLater(schema: string, signal: AbortSignal): Promise<boolean> {
-    return (await this.#options.pending.list(signal)).some(
-      (later) =>
-        later.kind === "alterDatabase" && later.name === schema && (later.options.charset ?? later.options.collation) !== undefined,
-    );
+  /** Whether the `present` defaults come from a statement that is still ahead. */
+  async #isChangedLater(schema: string, present: Charset | null, signal: AbortSignal): Promise<boolean> {
+    return (await this.#options.pending.list(signal)).some((later) => {
+      if (later.kind === "alterDatabase") return later.name === schema && (later.options.charset ?? later.options.collation) !== undefined;
+      const isRemoval = later.kind === "dropDatabase" || (later.kind === "createDatabase" && later.orReplace === true);
+      return isRemoval && later.name === schema && present !== null;
+    });
   }
 
   async #ofSource(schema: string, signal: AbortSignal): Promise<Charset | null> {

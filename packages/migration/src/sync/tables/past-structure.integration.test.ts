@@ -144,6 +144,17 @@ test("rows from before a column is redefined are read by the type that it had", 
   }
 });
 
+test("a table does not get the charset with which its database is created again later", async () => {
+  await using source = await startMariadb(world, { settings: { "binlog-row-metadata": "NO_LOG" } });
+  await using target = await startMariadb(world);
+  for (const again of ["DROP DATABASE e; CREATE DATABASE e", "CREATE OR REPLACE DATABASE e"]) {
+    const logged = `CREATE TABLE e.t (v VARCHAR(9)); INSERT e.t VALUES ('é中'); RENAME TABLE e.t TO d.t; ${again} CHARSET latin1`;
+    const copied = "CREATE OR REPLACE DATABASE e CHARSET utf8mb4; CREATE TABLE e.first (id INT)";
+    await target.sql("DROP DATABASE IF EXISTS e");
+    await expect(check(source, target, { copied, logged }), again).resolves.toBeUndefined();
+  }
+});
+
 test("later statements may spell names with capitals that the source ignores", async () => {
   await using source = await startMariadb(world, { settings: { "binlog-row-metadata": "NO_LOG", "lower-case-table-names": "1" } });
   await using target = await startMariadb(world);
