@@ -7,7 +7,7 @@ import { parseFlags } from "../flags.ts";
 import { countReport, leftOut, progressOf, type SuiteCounts } from "./core/vitest-report.ts";
 
 const folder = join(checkoutFolder, ".cache", "test");
-const suiteTimeoutMs = 45 * 60_000;
+const suiteTimeoutMs = 60 * 60_000;
 const longSuiteTimeoutMs = 120 * 60_000;
 
 /** Estimated minutes on two idle cores, with `--long`. */
