@@ -1,5 +1,5 @@
 /** Table options that the binlog omits. The source's table still shows them, perhaps under another name, unless they have changed since. */
-import { type DdlStatement, quoteText } from "@skein/mysql";
+import { type DdlStatement, quoteText, statementRenames, type TableName } from "@skein/mysql";
 import { fateOf } from "./core/table-fate.ts";
 import type { PlaceName } from "./core/written-statement.ts";
 import type { DdlHandlerOptions } from "./ddl-options.ts";
@@ -39,7 +39,7 @@ export async function inheritedCollation(
   return (await valueAtCreation(options, collation, place, sql, signal)).own;
 }
 
-/** The collation that `sql` gave its table. Null if the table is gone, and "unknown" if it has had another since. */
+/** The collation that `sql` gave its table. Null if the table is gone, and "unknown" if it has had another since, or was swapped out. */
 export async function collationAtCreation(
   { source, pending }: Pick<DdlHandlerOptions, "source" | "pending">,
   place: PlaceName,
@@ -47,7 +47,12 @@ export async function collationAtCreation(
   signal: AbortSignal,
 ): Promise<{ readonly collation: string } | "unknown" | null> {
   const fate = await fateOfCreated(pending, place, sql, signal);
-  if (fate === null) return null;
+  if (fate === null) {
+    // At the swap of an online schema change, the target keeps its own table.
+    const renames = (await pending.list(signal)).flatMap(statementRenames);
+    const isIt = ({ schema, name }: TableName) => schema === place.schema && name === place.name;
+    return renames.some(({ from }) => isIt(from)) && renames.some(({ to }) => isIt(to)) ? "unknown" : null;
+  }
   const { rows } = await (await source()).query(`SELECT TABLE_COLLATION ${fromTables(fate.place)}`, signal);
   const collation = rows[0]?.[0];
   // The source may have moved on before it answered.

@@ -110,7 +110,9 @@ async function warnUntilCompared(
   signal: AbortSignal,
 ): Promise<void> {
   const reasons: string[] = [];
-  const computed = addedColumns(before, after).find((added) => mayBeComputedDifferently(added, after, serversOf(options)));
+  const computed = addedColumns(before, after).find(
+    (added) => mayBeComputedDifferently(added, after, serversOf(options)) || readsUnloggedSetting(added, options.flavor),
+  );
   if (computed !== undefined)
     reasons.push(`the servers may compute the default of the new column ${quoteIdentifier(computed.name)} differently`);
   const widened = widenedAddresses(before, after);
@@ -122,6 +124,12 @@ async function warnUntilCompared(
   const name = quoteTable(to.schema, to.table);
   if (reasons.length > 0 && (await hasRows(options.target, bytesOf(name), signal)))
     options.definitions.warn(comparedKey(name), () => dmErrors.rowsInDoubt([name, reasons.join(", and ")]));
+}
+
+/** `default_week_format`, or MariaDB's `default_regex_flags`. */
+function readsUnloggedSetting({ defaultSql = "" }: ColumnDefinition, flavor: DdlHandlerOptions["flavor"]): boolean {
+  const code = defaultSql.replaceAll(/'(?:[^'\\]|''|\\.)*'|`[^`]*`/gs, "");
+  return /\bextract\s*\(\s*week\b/i.test(code) || (flavor === "mariadb" && /\b(?:regexp|rlike)/i.test(code));
 }
 
 async function convertedFromOtherType(
