@@ -28,7 +28,7 @@ import { commentVersion } from "../ddl/server-defaults.ts";
 import { hasZonedBound, namedDays, type TimeZones } from "../ddl/time-zones.ts";
 import { isCascading } from "../rows/core/foreign-key-roles.ts";
 import { keyOf } from "../rows/core/table-key.ts";
-import { addedColumns, widenedAddresses } from "./core/altered-columns.ts";
+import { addedColumns, shortenedFloat, widenedAddresses } from "./core/altered-columns.ts";
 import { isConverted, unlikeColumns } from "./core/unlike-conversions.ts";
 import { warnOfLostCascades } from "./lost-cascades.ts";
 import { warnOfMovedRows } from "./moved-doubts.ts";
@@ -118,6 +118,9 @@ async function warnUntilCompared(
   const widened = widenedAddresses(before, after);
   if (widened !== undefined && serversOf(options).isOtherVersion)
     reasons.push(`not all versions can convert the INET4 addresses of ${quoteIdentifier(widened.name)} to INET6`);
+  const shortened = shortenedFloat(before, after);
+  if (shortened !== undefined && serversOf(options).isOtherFamily)
+    reasons.push(`only one of the servers may have rounded the stored values of ${quoteIdentifier(shortened.name)}`);
   const converted = await convertedFromOtherType(options, before, after, logged, signal);
   if (converted !== undefined) reasons.push(`an ALTER has converted ${quoteIdentifier(converted)}, which had another type in the target`);
   const to = options.router.route(after.schema, after.name);

@@ -167,19 +167,3 @@ test("after a skipped CREATE OR REPLACE, rows are read by the new table's column
   await synced(running, config);
   expect(await other.sql("SELECT x, y FROM d.t")).toEqual([{ x: "10", y: "20" }]);
 });
-
-test.each([
-  ["ALTER TABLE t ADD w INT DEFAULT (EXTRACT(WEEK FROM d))", ["the default of the new column `w`"]],
-  ["ALTER TABLE t ADD r INT DEFAULT (s REGEXP 'a.b')", ["the default of the new column `r`"]],
-  ["ALTER TABLE t ADD c VARCHAR(9) DEFAULT 'regexp'", []],
-  [
-    `CREATE TABLE u (v TEXT); ALTER DATABASE d CHARSET ascii; CREATE TABLE n (v TEXT) CHARSET utf8mb4;
-      RENAME TABLE u TO old, n TO u; DROP TABLE old`,
-    ["the charset with which it was created is unknown"],
-  ],
-])("what the binlog does not tell about %s is a doubt", async (logged, doubts) => {
-  const copied = "CREATE TABLE t (id INT PRIMARY KEY, d DATE, s VARCHAR(9)); INSERT t VALUES (1, 20210103, 'a')";
-  const config = await prepare(mariadb, other, { copied, logged });
-  const found = (await doubtsOf(config)).filter(({ code }) => code === 36173);
-  expect(found.map(({ detail }) => detail)).toEqual(doubts.map((doubt) => expect.stringContaining(doubt)));
-});

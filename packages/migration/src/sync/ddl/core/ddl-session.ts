@@ -57,7 +57,7 @@ export function rebuiltSession(
   options: Omit<SessionOptions, "isAsLogged" | "lacksKeyRows"> & { readonly dialect: DdlDialect; readonly sql: string },
 ): string[] {
   const { flavor, targetVersion, dialect, timezone, defaults } = options;
-  const assignments = [...timeOf(event, timezone), ...whatIsUnsaid(event, defaults)];
+  const assignments = [...timeOf(event, timezone, dialect), ...whatIsUnsaid(event, defaults)];
   if (dialect === flavor && takesCharacters(event, options.sql)) assignments.push(...collationsOf(event, options));
   if (dialect === "mariadb") assignments.push(...keepingHistory(targetVersion));
   if (event.sqlMode === null) return assignments;
@@ -80,7 +80,7 @@ export function truncatesFractions({ sqlMode }: QueryEvent, flavor: SessionOptio
 /** Settings for running a statement verbatim within a family. */
 export function writtenSession(event: QueryEvent, options: SessionOptions): string[] {
   const { flavor, targetVersion, isAsLogged, lacksKeyRows, defaults } = options;
-  const assignments = [...timeOf(event, options.timezone), ...whatIsUnsaid(event, defaults)];
+  const assignments = [...timeOf(event, options.timezone, flavor), ...whatIsUnsaid(event, defaults)];
   const { clientCollation, serverCollation } = event;
   if (serverCollation !== null) assignments.push(`collation_server = ${collationIn(options, serverCollation)}`);
   assignments.push(...collationsOf(event, options));
@@ -137,12 +137,13 @@ function utf8mb4Of({ defaultCollations }: QueryEvent, collationNames: ReadonlyMa
   return name === undefined ? [] : [`default_collation_for_utf8mb4 = ${name}`];
 }
 
-function timeOf(event: QueryEvent, timezone: string): string[] {
+function timeOf(event: QueryEvent, timezone: string, dialect: DdlDialect): string[] {
   const fraction = event.microseconds === 0 ? "" : `.${String(event.microseconds).padStart(6, "0")}`;
   return [
     `TIMESTAMP = ${event.timestamp}${fraction}`,
     `time_zone = '${timezone}'`,
-    ...(event.timeLocale > 0 ? [`lc_time_names = ${event.timeLocale}`] : []),
+    // Any target but TiDB may default to another locale than en_US.
+    ...(event.timeLocale > 0 || dialect !== "tidb" ? [`lc_time_names = ${event.timeLocale}`] : []),
   ];
 }
 
