@@ -145,7 +145,7 @@ export class DdlHandler {
       await this.#restoreKeys(outline, event, signal);
     }
     if (outline?.what === "create table" && outcome.executed > 0) await startCounter(this.#options, logged, signal);
-    await noteAlteredTables(this.#options, logged, outcome.changes, signal);
+    await noteAlteredTables(this.#options, logged, outcome, signal);
     if (outcome.executed > 0) warnOfNewCascades(this.#options, outcome.changes);
     if (outcome.executed > 0)
       await warnOfLastingDoubts({ ...this.#options, zones: this.#zones, settled, targetsBefore }, outcome.changes, logged, signal);

@@ -1,17 +1,17 @@
 /** Tells the row guard which tables a statement may have left with other rows in the target. */
-import type { TrackedChange } from "@skein/mysql";
 import { textLiteral } from "../../target/core/meta-tables.ts";
 import { concernedNames, type PlaceName } from "../ddl/core/written-statement.ts";
-import type { DdlHandlerOptions } from "../ddl/ddl-options.ts";
+import type { DdlHandlerOptions, DdlOutcome } from "../ddl/ddl-options.ts";
 import { isCreateSelect } from "../ddl/generated-create.ts";
 import type { LoggedDdl } from "../ddl/logged-ddl.ts";
+import { computesValues } from "./core/altered-columns.ts";
 import { isOftenCopied, rebuildsTable, tookLong } from "./core/altered-tables.ts";
 
 /** Call after each statement, also if a filter or an operator kept it from the target. */
 export async function noteAlteredTables(
   options: DdlHandlerOptions,
   logged: LoggedDdl,
-  changes: readonly TrackedChange[],
+  { changes, executed }: DdlOutcome,
   signal: AbortSignal,
 ): Promise<void> {
   const { altered, tables } = options;
@@ -20,6 +20,9 @@ export async function noteAlteredTables(
   const isDue = ({ schema, name }: PlaceName) => tables.isWanted(schema, name) && !tables.isCopied(schema, name, event.end);
   const names = concernedNames(outline, event.schema).filter(isDue);
   const alteration = changes.find((change) => change.kind === "tableAltered");
+  const isStrict = logged.sqlMode.includes("STRICT_");
+  const hasOwnValues =
+    executed > 0 && changes.some((change) => change.kind === "tableAltered" && computesValues(change.before, change.table, isStrict));
   switch (outline.what) {
     case "alter table": {
       if (names.length === 0) return;
@@ -28,7 +31,7 @@ export async function noteAlteredTables(
       const last = changes.findLast((change) => change.kind === "tableAltered");
       const isKnown = alter?.kind === "alterTable" && alteration !== undefined && last !== undefined;
       const isRebuilt = isKnown ? rebuildsTable(alter, alteration.before, last.table) : alter === undefined;
-      return altered.add(names, isRebuilt || tookLong(event, alter));
+      return altered.add(names, isRebuilt || tookLong(event, alter), hasOwnValues);
     }
     case "create table":
       // With IGNORE, which is not logged, MariaDB may drop rows that it has logged.
@@ -40,7 +43,7 @@ export async function noteAlteredTables(
     }
     case "rename table":
       // Only the swap of an online schema change alters a table, and its tool has copied every row.
-      return altered.add(names, alteration !== undefined);
+      return altered.add(names, alteration !== undefined, hasOwnValues);
     case "drop table":
       return altered.remove(changes.flatMap((change) => (change.kind === "tableDropped" ? [change.before] : [])));
     default:

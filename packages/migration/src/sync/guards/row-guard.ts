@@ -24,7 +24,9 @@ import { settle } from "../../compare/task-comparison.ts";
 import type { SubtaskConfig } from "../../config/subtask-config.ts";
 import { dmErrors, isServerFault } from "../../errors.ts";
 import type { Router } from "../../filter/core/router.ts";
+import { hasRows } from "../../live/servers.ts";
 import type { TaskSubtasks } from "../../shard/key-collisions.ts";
+import { bytesOf } from "../../target/core/meta-tables.ts";
 import { comparedKey, countedKey, surplusKey } from "../../target/row-warning-store.ts";
 import type { Target } from "../../target/target.ts";
 import type { FilterEffects } from "../ddl/core/filter-effects.ts";
@@ -66,6 +68,8 @@ interface Turns {
   /** How many more rows the target had at the last count. */
   surplus: number;
 }
+
+const ownValues = "each server has converted or computed values by itself for an ALTER";
 
 const gently = { keysOnly: false, lookupKeysMax: 500, lanes: 1, scanRestFactor: 0 };
 /** The comparison rests this many times as long as it has worked. */
@@ -173,8 +177,9 @@ export class RowGuard {
 
   async #examine(servers: Servers, pairing: Pairing, marks: readonly AlteredTable[], signal: AbortSignal): Promise<Finding> {
     const { id, table } = pairing;
+    const hasOwnValues = marks.some((mark) => mark.hasOwnValues);
     // The task filters its rows, or it has a warning about its definition.
-    if (table === null) return "unknown";
+    if (table === null) return hasOwnValues && pairing.isSkipped ? await this.#skipped(pairing, signal) : "unknown";
     try {
       const isRebuilt = marks.some((mark) => mark.isRebuilt);
       const isAltered = !marks.every((mark) => this.#options.altered.isRoutine(mark));
@@ -195,7 +200,9 @@ export class RowGuard {
       if (areIdle !== this.#options.filterEffects.areIdle) return await this.#examine(servers, pairing, marks, signal);
       if (counts !== null && marks.every((mark) => this.#options.altered.isCurrent(mark))) await this.#reportCounts(id, counts, signal);
       this.#failures.delete(id);
-      return isRebuilt && !hasParts && !isWhole && finding === "unknown" ? await this.#unseen(servers, id, table, signal) : finding;
+      return isRebuilt && !hasParts && !isWhole && finding === "unknown"
+        ? await this.#unseen(servers, id, table, hasOwnValues, signal)
+        : finding;
     } catch (error) {
       signal.throwIfAborted();
       const failures = (this.#failures.get(id) ?? 0) + 1;
@@ -206,13 +213,20 @@ export class RowGuard {
     }
   }
 
+  async #skipped({ id, reason }: Pairing, signal: AbortSignal): Promise<Finding> {
+    const { target, warnings } = this.#options;
+    const isNew = warnings.get(comparedKey(id)) === null && (await hasRows(target, bytesOf(id), signal));
+    return isNew ? dmErrors.rowsInDoubt([id, `${ownValues}, and they are not compared, since ${reason}`]) : "unknown";
+  }
+
   /** A missed row also has its table compared whole, and brings a warning of its own. */
-  async #unseen(servers: Servers, id: string, table: ComparedTable, signal: AbortSignal): Promise<Finding> {
+  async #unseen(servers: Servers, id: string, table: ComparedTable, hasOwnValues: boolean, signal: AbortSignal): Promise<Finding> {
     const { isOtherFamily, config, warnings } = this.#options;
     if ([comparedKey(id), surplusKey(id)].some((key) => warnings.get(key) !== null)) return "unknown";
     const doubt = (cause: string) =>
       dmErrors.rowsInDoubt([id, `${cause}, and the table is too large to be compared without a suitable key`]);
     if (isOtherFamily) return doubt("each family has rewritten them by its own rules");
+    if (hasOwnValues) return doubt(ownValues);
     const hasTimestamps = table.target.definition.columns.some(({ type }) => type.name === "timestamp");
     const mayMove = config.flavor === "mysql" && hasTimestamps && (await hasSummerTime(servers, signal));
     return mayMove ? doubt("MySQL may have moved the times of the hour that repeats when summer time ends") : "unknown";

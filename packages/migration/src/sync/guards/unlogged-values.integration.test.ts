@@ -1,6 +1,6 @@
 /** Values that each server works out by itself at a schema change. */
 import { expect, onTestFinished, test } from "vitest";
-import { catchUp, doubtsOf, prepare } from "../testing/history.ts";
+import { catchUp, doubtsOf, prepare, warningsOf } from "../testing/history.ts";
 import { mariadb, mysql, other, useLeanServers } from "../testing/lean-servers.ts";
 
 const servers = useLeanServers("mariadb", "mysql", "other");
@@ -41,4 +41,32 @@ test.each(["other", "mysql"] as const)("a new column gets the source's month nam
   onTestFinished(async () => void (await target.sql("SET GLOBAL lc_time_names = 'en_US'")));
   await catchUp(config);
   expect(await target.sql("SELECT m FROM d.t")).toEqual([{ m: "March" }]);
+});
+
+const uncompared = expect.stringContaining("each server has converted or computed values by itself");
+
+test.each([
+  ["SET old_mode = ZERO_DATE_TIME_CAST; ALTER TABLE t MODIFY at DATETIME", [uncompared]],
+  ["SET old_alter_table = 1; ALTER TABLE t CHANGE price cost DOUBLE(10, 2)", [uncompared]],
+  ["ALTER TABLE t ADD m INT DEFAULT (n + 1)", [uncompared]],
+  ["ALTER TABLE t MODIFY n SMALLINT NOT NULL, MODIFY s VARCHAR(5) CHARSET utf8mb4, MODIFY at TIME(3), MODIFY e ENUM('b', 'a')", []],
+  ["ALTER TABLE t ADD made DATETIME DEFAULT NOW(), ADD m INT DEFAULT 1, DROP s, ADD INDEX (n), FORCE", []],
+  ["DELETE FROM t; ALTER TABLE t MODIFY at DATETIME", []],
+])("in a table with filtered rows, %s", async (logged, expected) => {
+  const copied = `CREATE TABLE t (id INT PRIMARY KEY, at TIME, price DOUBLE(10, 4), n INT, s VARCHAR(9), e ENUM('a', 'b'));
+    INSERT t VALUES (1, '10:00', 19.9876, 1, 'a', 'a')`;
+  const config = await prepare(mariadb, other, { copied, logged });
+  const filters = [{ schemaPattern: "d", tablePattern: "t", events: ["update"], sqlPatterns: [], action: "Ignore" as const }];
+  const doubts = (await warningsOf({ ...config, filters })).filter(({ code }) => code === 36173);
+  expect(doubts.map(({ detail }) => detail)).toEqual(expected);
+});
+
+test.each([
+  ["DOUBLE", 10, []],
+  ["DOUBLE", 210_000, [uncompared]],
+  ["VARCHAR(9) NOT NULL", 210_000, [uncompared]],
+])("a lenient change to %s of %i rows without a key is a doubt only if they are too many to compare", async (type, count, expected) => {
+  const copied = `CREATE TABLE t (v VARCHAR(9)); INSERT t SELECT seq FROM seq_1_to_${count}`;
+  const config = await prepare(mariadb, other, { copied, logged: `SET sql_mode = ''; ALTER TABLE t MODIFY v ${type}` });
+  expect((await warningsOf(config)).map(({ detail }) => detail)).toEqual(expected);
 });

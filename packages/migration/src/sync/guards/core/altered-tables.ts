@@ -17,6 +17,8 @@ import { keyOf } from "../../rows/core/table-key.ts";
 export interface AlteredTable extends PlaceName {
   /** The statement probably read every row, so a comparison costs no more than it did, however large the table is. */
   readonly isRebuilt: boolean;
+  /** Each server has worked out values by its own rules and settings, so it is a warning if they cannot be compared. */
+  readonly hasOwnValues?: true;
 }
 
 /** Every checkpoint holds them all. */
@@ -50,11 +52,15 @@ export class ComparisonQueue {
   }
 
   /** The names of one statement. It may move rows from any of them to any other. */
-  add(places: readonly PlaceName[], isRebuilt: boolean): void {
-    const wasRebuilt = places.some(({ schema, name }) => this.#tables.get(keyOf(schema, name))?.isRebuilt);
+  add(places: readonly PlaceName[], isRebuilt: boolean, hasOwnValues = false): void {
+    const earlier = places.flatMap(({ schema, name }) => this.#tables.get(keyOf(schema, name)) ?? []);
+    const facts = {
+      isRebuilt: isRebuilt || earlier.some((table) => table.isRebuilt),
+      ...(hasOwnValues || earlier.some((table) => table.hasOwnValues) ? { hasOwnValues: true as const } : {}),
+    };
     for (const { schema, name } of places) {
       this.#routine.delete(keyOf(schema, name));
-      this.#tables.set(keyOf(schema, name), { schema, name, isRebuilt: isRebuilt || wasRebuilt });
+      this.#tables.set(keyOf(schema, name), { schema, name, ...facts });
     }
     this.#save();
   }
