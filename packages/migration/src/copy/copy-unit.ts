@@ -13,6 +13,7 @@
 
 import { type CodedError, Semaphore, TaskGroup, type World } from "@skein/base";
 import { type Connection, formatPosition, type Position } from "@skein/mysql";
+import { omittedObjects } from "../check/omitted-objects.ts";
 import type { Shown } from "../compare/definitions.ts";
 import type { SubtaskConfig } from "../config/subtask-config.ts";
 import { endpointOf } from "../endpoint.ts";
@@ -500,5 +501,6 @@ async function fullTaskWarnings(
     ...(await sourceWork(() => sampleWarnings(run, source, signal), signal)),
     ...(await computedRowWarnings(run, definitions, timing, signal)),
     ...translationRisks(run),
+    ...(await sourceWork(() => omittedObjects(source, selectionOf(run.config).filter, run.target, signal), signal)),
   ];
 }

@@ -2,7 +2,7 @@
 
 import { openConnection } from "@skein/mysql";
 import { type DatabaseServer } from "@skein/servers";
-import { expect, onTestFinished, test } from "vitest";
+import { describe, expect, onTestFinished, test } from "vitest";
 import { checkTask } from "../../../check/check-task.ts";
 import { loadCopyState } from "../../../copy/copy-store.ts";
 import { createCopyUnit } from "../../../copy/copy-unit.ts";
@@ -154,30 +154,59 @@ test("a cascade from a CHAR without padding into a VARCHAR is named by the prech
   expect((await checkTask(world, [{ ...config, mode: "all", name: "fresh" }])).text).toMatch(/26130.*`d`.`c`.`k`/);
 });
 
-test.each(["all", "full"] as const)("what MySQL lacks for a statement during the copy is in the status in mode %s", async (mode) => {
-  await prepare(mariadb10, mysql9, { copied: "DO 0", logged: "CREATE TABLE a SELECT 1 id; CREATE TABLE z (id INT PRIMARY KEY)" });
-  await mysql9.sql("DROP DATABASE dm_meta");
-  const usual = testSubtask(mariadb10, mysql9, { mode });
+/** The details of the status's warnings, if `statement` runs once the copy has begun. */
+async function afterCopyWith(source: DatabaseServer, target: DatabaseServer, mode: "all" | "full", statement: string) {
+  await prepare(source, target, { copied: "DO 0", logged: "CREATE TABLE a SELECT 1 id; CREATE TABLE z (id INT PRIMARY KEY)" });
+  await target.sql("DROP DATABASE dm_meta");
+  const usual = testSubtask(source, target, { mode });
   const config = { ...usual, dumper: { ...usual.dumper, threads: 1 } };
   // The first wait comes before the copy has begun.
-  const statements = ["DO 0", "ALTER TABLE d.z ADD y YEAR(2); CREATE TABLE d.n (s VARCHAR(9) COLLATE utf8mb4_uca1400_as_cs)"];
+  const statements = ["DO 0", statement];
   const pace = async () => {
-    for (const sql of statements.splice(0, 1)) await mariadb10.sql(sql);
+    for (const sql of statements.splice(0, 1)) await source.sql(sql);
   };
   await using copy = createCopyUnit(world, config, { worker: "w1", pace });
   await copy.run(never);
   const replicated = async () => {
     await using reader = await openConnection(world, endpointOf(config.to), { mode: "bytes" });
-    const running = start(config, "w1", world, await loadCopyState(reader, config, "mariadb"));
+    const running = start(config, "w1", world, await loadCopyState(reader, config, source === mariadb10 ? "mariadb" : "mysql"));
     onTestFinished(running.kill);
     await synced(running, config);
     return await comparedWarnings(running);
   };
   const status = copy.status();
   const warnings = mode === "full" && status.kind === "Load" ? status.load.warnings : await replicated();
-  const details = warnings?.map(({ detail }) => detail).join("\n");
-  expect(details).toContain("`d`.`z` differently: type year(2) becomes year");
-  if (mode === "all") expect(details).toContain("utf8mb4_uca1400_as_cs gets utf8mb4_0900_as_cs");
+  return warnings?.map(({ detail }) => detail).join("\n");
+}
+
+describe.each(["all", "full"] as const)("the status in mode %s names what a statement during the copy brings", (mode) => {
+  test("and MySQL lacks in a table", async () => {
+    const statement = "ALTER TABLE d.z ADD y YEAR(2); CREATE TABLE d.n (s VARCHAR(9) COLLATE utf8mb4_uca1400_as_cs)";
+    const details = await afterCopyWith(mariadb10, mysql9, mode, statement);
+    expect(details).toContain("`d`.`z` differently: type year(2) becomes year");
+    if (mode === "all") expect(details).toContain("utf8mb4_uca1400_as_cs gets utf8mb4_0900_as_cs");
+  });
+
+  test("and MySQL lacks in a database", async () => {
+    const details = await afterCopyWith(mariadb10, mysql9, mode, "ALTER DATABASE d COMMENT 'shop'; CREATE SEQUENCE d.s");
+    expect(details).toContain("sequence `d`.`s` is not migrated");
+    expect(details).toContain("`d` differently: the comment of the schema is left out");
+  });
+
+  test("and the copy leaves out, unless replication brings it", async () => {
+    onTestFinished(async () => {
+      for (const server of [mysql8, mysql9])
+        await server.sql("CREATE DATABASE IF NOT EXISTS n; ALTER DATABASE n READ ONLY = 0; DROP DATABASE n");
+    });
+    const details = await afterCopyWith(
+      mysql8,
+      mysql9,
+      mode,
+      "CREATE DATABASE n; CREATE TABLE n.t (id INT); ALTER DATABASE n READ ONLY = 1",
+    );
+    if (mode === "full") expect(details).toContain("`n` differently: READ ONLY of the schema is left out");
+    else expect(JSON.stringify(await mysql9.sql("SHOW CREATE DATABASE n"))).toContain("READ ONLY = 1");
+  });
 });
 
 test("the collation of a database whose creation a filter ignores is named with its first table", async () => {
