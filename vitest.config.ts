@@ -25,10 +25,10 @@ const kind = (name: string, include: string[], exclude: string[], timeoutMs: num
     expect: { poll: { timeout: 30_000 } },
     env: { SKEIN_DATABASE_FOLDER: process.env["SKEIN_DATABASE_FOLDER"] ?? databaseFolder() },
     pool: "forks" as const,
+    // Node imports the files itself, as in production. Vite's runner turns each use of an import into a getter, which is slower.
+    experimental: { viteModuleRunner: false, nodeLoader: false },
     // Pure tests share their processes: importing the packages anew for each file takes longer than most of the tests.
     isolate: name !== "unit" && name !== "simulation",
-    // CommonJS libraries are imported as Node imports them; the default wrapper breaks one that exports a promise.
-    deps: { interopDefault: false },
   },
 });
 
