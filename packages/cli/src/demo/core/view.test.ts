@@ -27,6 +27,12 @@ test("the view fits the terminal and never exceeds 100 %", () => {
   expect(renderLine(view)).toBe("copying: 50 %, 123 457 rows/s, 1 234 transactions written meanwhile, lag 12.3 s, worker worker-2");
 });
 
+test("no rate is shown before one is known", () => {
+  const first = { ...view, rowsPerSecond: 0, etaSeconds: null };
+  expect(renderView(first, 60)[3]).toBe("  50 % copied");
+  expect(renderLine(first)).toMatch(/^copying: 50 %, 1 234 transactions/);
+});
+
 test("the tables' row counts add up to the total", () => {
   const rows = demoTables(3_000_000).reduce((sum, table) => sum + table.rows, 0);
   expect(rows).toBe(3_000_000);

@@ -15,8 +15,6 @@ export interface DemoView {
 }
 
 export function renderView(view: DemoView, columns: number): string[] {
-  const rows = view.tables.reduce((sum, table) => sum + Math.min(table.rows, table.totalRows), 0);
-  const total = view.tables.reduce((sum, table) => sum + table.totalRows, 0);
   const nameWidth = Math.max(...view.tables.map(({ name }) => name.length));
   const countWidth = grouped(Math.max(...view.tables.map(({ totalRows }) => totalRows))).length;
   const barWidth = Math.max(10, Math.min(40, columns - nameWidth - 2 * countWidth - 20));
@@ -26,9 +24,7 @@ export function renderView(view: DemoView, columns: number): string[] {
     `${view.phase} · ${clock(view.elapsedSeconds)} · worker ${view.worker}`,
     ...view.tables.map(({ name, rows: done, totalRows }) => line(name, Math.min(done, totalRows), totalRows)),
     ...(view.phase === "copying"
-      ? [
-          `  ${percent(total === 0 ? 1 : rows / total)} copied · ${grouped(Math.round(view.rowsPerSecond))} rows/s${view.etaSeconds === null ? "" : ` · done in ${clock(view.etaSeconds)}`}`,
-        ]
+      ? [`  ${copiedPart(view)} copied${rateText(view, " · ")}${view.etaSeconds === null ? "" : ` · done in ${clock(view.etaSeconds)}`}`]
       : []),
     `  writer: ${grouped(view.written.transactions)} transactions (${grouped(Math.round(view.written.perSecond))}/s) · lag ${lagText(view.lagMs)}`,
   ].map((text) => (text.length > columns ? `${text.slice(0, columns - 1)}…` : text));
@@ -36,14 +32,22 @@ export function renderView(view: DemoView, columns: number): string[] {
 
 /** One line, for logs and pipes. */
 export function renderLine(view: DemoView): string {
-  const rows = view.tables.reduce((sum, table) => sum + Math.min(table.rows, table.totalRows), 0);
-  const total = view.tables.reduce((sum, table) => sum + table.totalRows, 0);
   return (
     `${view.phase}: ` +
-    (view.phase === "copying" ? `${percent(total === 0 ? 1 : rows / total)}, ${grouped(Math.round(view.rowsPerSecond))} rows/s, ` : "") +
+    (view.phase === "copying" ? `${copiedPart(view)}${rateText(view, ", ")}, ` : "") +
     `${grouped(view.written.transactions)} transactions written meanwhile, lag ${lagText(view.lagMs)}, worker ${view.worker}`
   );
 }
+
+function copiedPart({ tables }: DemoView): string {
+  const rows = tables.reduce((sum, table) => sum + Math.min(table.rows, table.totalRows), 0);
+  const total = tables.reduce((sum, table) => sum + table.totalRows, 0);
+  return percent(total === 0 ? 1 : rows / total);
+}
+
+/** A rate needs two measurements, and a zero would look like a stalled copy. */
+const rateText = ({ rowsPerSecond }: DemoView, separator: string) =>
+  rowsPerSecond < 1 ? "" : `${separator}${grouped(Math.round(rowsPerSecond))} rows/s`;
 
 const bar = (part: number, width: number) => {
   const full = Math.max(0, Math.min(width, Math.round(part * width)));
