@@ -384,7 +384,7 @@ class Printer {
     if (index.using !== undefined) text += ` USING ${index.using.toUpperCase()}`;
     for (const option of index.options ?? []) {
       const ofMariadb = /^(?:M|DISTANCE|CLUSTERING)=/i.test(option);
-      const ofMysql = /^WITH PARSER `?(?:ngram|mecab)\b/i.test(option);
+      const ofMysql = /^(?:WITH PARSER `?(?:ngram|mecab)\b|(?:SECONDARY_)?ENGINE_ATTRIBUTE=)/i.test(option);
       if (this.#dialect === "mariadb" ? ofMysql : ofMariadb) this.#note(`index option ${option} is left out`, true);
       else text += ` ${option}`;
     }

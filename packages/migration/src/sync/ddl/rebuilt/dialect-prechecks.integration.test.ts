@@ -143,6 +143,13 @@ test.each([
   expect(warnings).toMatchObject([{ code, detail: expect.stringContaining(detail) }]);
 });
 
+test("MySQL's engine attribute of an index is left out in MariaDB, with a warning", async () => {
+  const logged = "CREATE TABLE t (v INT, KEY (v) SECONDARY_ENGINE_ATTRIBUTE '{}')";
+  expect(await warningsOf(await prepare(mysql8, mariadb11, { copied: "DO 0", logged }))).toMatchObject([
+    { code: 26146, detail: expect.stringContaining("index option SECONDARY_ENGINE_ATTRIBUTE='{}' is left out") },
+  ]);
+});
+
 test("a new table with the collation of its schema does not repeat the precheck's warning", async () => {
   expect(await warningsOf(await prepare(mariadb11, mysql9, { copied: "DO 0", logged: "CREATE TABLE t (s TEXT)" }))).toEqual([]);
 });
