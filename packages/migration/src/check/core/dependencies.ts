@@ -68,8 +68,9 @@ export function dependsOnCharset({ generated }: Computed): boolean {
 const paddedUca = /^utf8mb4_uca1400_(?!.*nopad)/;
 
 export function losesPadding(column: string, source: TableDefinition, target: TableDefinition): boolean {
-  const [own, other] = [source, target].map(({ columns }) => findColumn(columns, column)?.type.collation);
-  return paddedUca.test(own ?? "") && /_(?:uca1400|0900)_/.test(other ?? "");
+  const [own, other] = [source, target].map(({ columns }) => findColumn(columns, column)?.type);
+  // Members never end in a space.
+  return own?.members === undefined && paddedUca.test(own?.collation ?? "") && /_(?:uca1400|0900)_/.test(other?.collation ?? "");
 }
 
 export function comparesPadded({ generated }: Computed, { columns }: TableDefinition): boolean {

@@ -181,6 +181,7 @@ test("what may treat new rows differently is named, and nothing else", async () 
     m DATETIME(6) DEFAULT NOW(6), e DATETIME DEFAULT (NOW() + INTERVAL 1 DAY), CHECK (s IN ('a', 'b') OR x LIKE '%@%' OR d > '2020-01-01')`;
   const others = `u UUID, g POINT, r TIME DEFAULT CURTIME(3), x2 DATETIME DEFAULT (e),
     p TEXT CHECK (p REGEXP '[[:punct:]]'), k VARCHAR(9) COLLATE uca1400_ai_ci UNIQUE,
+    member_key ENUM('a') COLLATE uca1400_ai_ci UNIQUE,
     CONSTRAINT c CHECK (JSON_EXTRACT(j, '$.k') = 'a')`;
   const [warning, ...more] = await doubtsOf(await prepare(mariadb, mysql9, { copied: table(`${usual}, ${others}`), logged: "DO 0" }));
   expect([warning?.code, more]).toEqual([26135, []]);
