@@ -80,7 +80,7 @@ export type {
   SchemaDefinition,
   TableDefinition,
 } from "./core/table.ts";
-export { ignoresForeignKeys, isUnique } from "./core/table.ts";
+export { generatedKeyOf, ignoresForeignKeys, isUnique } from "./core/table.ts";
 export {
   familyFacts,
   isBytesType,

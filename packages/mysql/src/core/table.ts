@@ -111,3 +111,10 @@ export interface SchemaDefinition {
 export function ignoresForeignKeys({ engine = "" }: TableDefinition): boolean {
   return /^(?:myisam|aria|memory|heap|merge|mrg_myisam|blackhole)$/i.test(engine);
 }
+
+/** The invisible primary key that MySQL can generate. It knows one only by this shape, so a table may also have been created with it. */
+export function generatedKeyOf({ columns: [first], indexes }: TableDefinition): ColumnDefinition | undefined {
+  if (first?.name.toLowerCase() !== "my_row_id" || first.invisible !== true || !first.autoIncrement) return undefined;
+  const isKey = indexes.some(({ kind, parts }) => kind === "primary" && parts.length === 1 && parts[0]?.column === first.name);
+  return isKey && first.type.name === "bigint" && first.type.unsigned === true ? first : undefined;
+}

@@ -7,6 +7,7 @@ import { isCodedError } from "@skein/base";
 import {
   type ColumnDefinition,
   type DdlStatement,
+  generatedKeyOf,
   type SchemaTracker,
   type SessionFacts,
   type TableDefinition,
@@ -87,7 +88,7 @@ export class ReadBack {
     for (const place of names)
       found.push({ place, tracked: tracker.table(place.schema, place.name), there: await this.#fromTarget(place, signal) });
     // A target may add this key by itself, if the account cannot turn that off.
-    if (found.some(({ tracked, there }) => tracked === undefined && there !== null && hasGeneratedKey(there)))
+    if (found.some(({ tracked, there }) => tracked === undefined && there !== null && generatedKeyOf(there) !== undefined))
       return this.#follow(followed);
     const mayDiffer =
       found.some(({ there }) => there !== null && there.foreignKeys.length + there.checks.length > 0) &&
@@ -176,8 +177,6 @@ export function hasOtherNames(before: Before): boolean {
     ({ tracked, target }) => tracked !== undefined && target !== null && namesOf(tracked) !== namesOf(target),
   );
 }
-
-const hasGeneratedKey = ({ columns: [first] }: TableDefinition): boolean => first?.name === "my_row_id" && first.invisible === true;
 
 /** Whether values that fit one fit the other, and read the same. */
 function hasSameColumns(one: TableDefinition, other: TableDefinition): boolean {

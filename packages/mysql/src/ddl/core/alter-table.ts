@@ -2,7 +2,14 @@
  * Applies ALTER TABLE to a definition. Like the server, it handles all changes together: columns first (dropped and
  * changed ones in place, then added and moved ones in the order written), then keys, then table options.
  */
-import type { ColumnDefinition, ForeignKeyDefinition, IndexDefinition, IndexPart, TableDefinition } from "../../core/table.ts";
+import {
+  type ColumnDefinition,
+  type ForeignKeyDefinition,
+  generatedKeyOf,
+  type IndexDefinition,
+  type IndexPart,
+  type TableDefinition,
+} from "../../core/table.ts";
 import { isSizedType, isStringType } from "../../core/type-facts.ts";
 import type { AlterChange, ColumnSpec, Position } from "./ast.ts";
 import { charsetOfCollation } from "./collations.ts";
@@ -131,7 +138,7 @@ export function alterTable(table: TableDefinition, changes: readonly AlterChange
   }
   if (columns.length === 0) refuse("noColumns", table.name, "a table cannot lose all columns");
   const oldColumns = draft.columns;
-  draft.columns = columns;
+  draft.columns = context.flavor === "mysql" ? withGeneratedKeyFirst(columns, table) : columns;
   const repeated = repeatedName(columns);
   if (repeated !== undefined) refuse("duplicateColumn", repeated, "duplicate column name");
 
@@ -216,6 +223,13 @@ function place(columns: ColumnDefinition[], column: ColumnDefinition, position: 
     if (after === -1) refuse("unknownColumn", position.column, `unknown column ${position.column} in AFTER`);
     columns.splice(after + 1, 0, column);
   }
+}
+
+/** MySQL keeps it there, whatever the statement says. */
+function withGeneratedKeyFirst(columns: ColumnDefinition[], before: TableDefinition): ColumnDefinition[] {
+  const old = generatedKeyOf(before);
+  const key = old && findColumn(columns, old.name);
+  return key === undefined ? columns : [key, ...columns.filter((column) => column !== key)];
 }
 
 function convertColumn(column: ColumnDefinition, to: { readonly charset: string; readonly collation: string }): ColumnDefinition {

@@ -5,6 +5,7 @@ import {
   type ColumnSpec,
   canonicalCharset,
   type DdlStatement,
+  generatedKeyOf,
   type IndexDefinition,
   ignoresForeignKeys,
   isForeignKeyIndex,
@@ -16,6 +17,7 @@ import {
 } from "@skein/mysql";
 
 type Change = AlterTable["changes"][number];
+type ColumnChange = Extract<Change, { readonly column: ColumnSpec }>;
 
 export interface AlteredTable {
   /** The source's table before and after the statement. */
@@ -30,7 +32,7 @@ export function explicitAlter(alter: AlterTable, table: AlteredTable): AlterTabl
     if (change.kind === "addForeignKey") return withOneName(change, alter, table);
     if (!("column" in change)) return [withTargetName(change, table)];
     const { references, ...spec } = change.column;
-    const explicit = { ...change, column: explicitColumn(spec, table) };
+    const explicit = { ...change, ...explicitPosition(change, table), column: explicitColumn(spec, table) };
     if (references === undefined || !createdForeignKey(spec.name, alter, table)) return [explicit];
     return [explicit, { kind: "addForeignKey", foreignKey: { columns: [spec.name], references } }];
   });
@@ -38,6 +40,13 @@ export function explicitAlter(alter: AlterTable, table: AlteredTable): AlterTabl
     ...alter,
     changes: [...supersededIndexes(alter, table), ...changes.map((change) => withReferencedColumns(change, table.after))],
   };
+}
+
+/** In MySQL, FIRST means after a generated key. */
+function explicitPosition({ column, position }: ColumnChange, { before, after }: AlteredTable): Pick<ColumnChange, "position"> {
+  const key = generatedKeyOf(before)?.name;
+  const staysFirst = key !== undefined && after.columns[0]?.name === key && !sameName(column.name, key);
+  return position?.kind === "first" && staysFirst ? { position: { kind: "after", column: key } } : {};
 }
 
 /** Each family has its own rule for REFERENCES without columns. */
