@@ -330,3 +330,17 @@ describe.each(["optimistic", "pessimistic"] as const)("%s", (shardMode) => {
     expect(await rollOut(tables, statements)).toEqual(reasons.map((reason) => expect.stringContaining(reason)));
   });
 });
+
+test("a conflict with a column that the other shard has had all along names its default", async () => {
+  await source.sql(`DROP DATABASE IF EXISTS s1; DROP DATABASE IF EXISTS s2; CREATE DATABASE s1; CREATE DATABASE s2;
+    CREATE TABLE s1.t (id INT PRIMARY KEY, c INT DEFAULT 2); CREATE TABLE s2.t (id INT PRIMARY KEY)`);
+  await target.sql(`DROP DATABASE IF EXISTS dm_meta; DROP DATABASE IF EXISTS s;
+    CREATE DATABASE s; CREATE TABLE s.t (id INT PRIMARY KEY, c INT DEFAULT 2)`);
+  const config = testSubtask(source, target, { ...merging, shardMode: "optimistic" });
+  await expectSources(world, config, [config.sourceId], never);
+  const running = start(config);
+  onTestFinished(running.kill);
+  await synced(running, config);
+  await source.sql("ALTER TABLE s2.t ADD c INT DEFAULT 1");
+  await expect.poll(() => JSON.stringify(running.unit.status())).toContain("has the column as int with the default 2");
+});

@@ -90,7 +90,10 @@ function addColumn({ group, member, others, rules }: Asking, sql: string, column
     if (holders.some((holder) => holds(holder.column, column))) return "skip";
     if (holders.every((holder) => holds(column, holder.column))) return "widen";
   }
-  const theirs = group.additions.find((addition) => addition.column === name)?.sql ?? `the column as ${typeText(first.column)}`;
+  const { defaultSql } = first.column;
+  const theirs =
+    group.additions.find((addition) => addition.column === name)?.sql ??
+    `the column as ${typeText(first.column)}${defaultSql === undefined ? "" : ` with the default ${defaultSql}`}`;
   const problem = `${shardName(member)} has ${sql}, but ${shardName(first.member)} has ${theirs}`;
   return { error: dmErrors.optimisticLock([id, problem]).with({ workaround }), others: [theirs], awaited };
 }
