@@ -473,7 +473,7 @@ function structureItems(
         for (const source of startTime === "" ? sources : [])
           if (source.subtask.mode === "incremental" && !hasStartPosition(source.subtask)) {
             const gaps = await formerTaskRisks(source, started, target, signal);
-            ofTask.unshift(...(gaps.length > 0 ? gaps : await presentStartRisks(source, target, signal)));
+            ofTask.unshift(...(gaps.length > 0 ? gaps : await presentStartRisks(source, target, { removesMeta }, signal)));
           }
         for (const { subtask } of removesMeta ? [] : sources) ofTask.unshift(...(await cutoverRisks(subtask, target, signal)));
         return [...ofTask.flatMap(({ message }) => warn(message)), ...problems];

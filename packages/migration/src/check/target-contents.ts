@@ -106,14 +106,16 @@ export interface CheckpointPlace {
   readonly offset: number;
 }
 
-/** Of all sources of the task. */
+/** Of all sources of the task. Until one has replicated, its place is where its copy or dump began. */
 export async function readCheckpointPlaces(subtask: SubtaskConfig, target: Server, signal: AbortSignal): Promise<CheckpointPlace[]> {
-  const sql = `SELECT id, binlog_name, binlog_pos FROM ${metaName(subtask, "syncer_checkpoint")} WHERE is_global`;
-  return (await rowsOrNone(target, sql, signal)).map(([source, file, offset]) => ({
-    source: source ?? "",
-    file: file ?? "",
-    offset: Number(offset),
-  }));
+  const places = new Map<string, CheckpointPlace>();
+  for (const sql of [
+    `SELECT id, low_file, low_pos FROM ${metaName(subtask, "copy_table")} WHERE cp_schema = '' AND low_file <> ''`,
+    `SELECT id, binlog_name, binlog_pos FROM ${metaName(subtask, "syncer_checkpoint")} WHERE is_global`,
+  ])
+    for (const [source, file, offset] of await rowsOrNone(target, sql, signal))
+      places.set(source ?? "", { source: source ?? "", file: file ?? "", offset: Number(offset) });
+  return [...places.values()];
 }
 
 /** Warns of each checkpoint that is not among the `starts`. */
@@ -163,9 +165,17 @@ export async function formerTaskRisks(
 }
 
 /** For an `incremental` task without a start position. Nothing on record says that the target has what its tables hold by now. */
-export async function presentStartRisks(origin: Source, target: Connection, signal: AbortSignal): Promise<CodedError[]> {
-  const { subtask, connection, tables } = origin;
-  if (await hasRecords(subtask, target, signal)) return [];
+export async function presentStartRisks(
+  { subtask, connection, tables }: Source,
+  target: Connection,
+  { removesMeta }: { readonly removesMeta: boolean },
+  signal: AbortSignal,
+): Promise<CodedError[]> {
+  // A forgotten place has a warning of its own, but a copy from a source without a binlog has none.
+  const isKnown = removesMeta
+    ? (await readCheckpointPlaces(subtask, target, signal)).some(({ source }) => source === subtask.sourceId)
+    : await hasRecords(subtask, target, signal);
+  if (isKnown) return [];
   await limitLockWaits(connection, signal);
   for (const { schema, table } of tables)
     if ((await hasRowsIfTold(connection, quoteTable(schema, table), signal)) === true) return [dmErrors.presentStart([subtask.sourceId])];

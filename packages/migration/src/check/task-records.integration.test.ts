@@ -37,7 +37,8 @@ test("the prechecks warn if --remove-meta makes an incremental task begin elsewh
   const config = await prepare(source, target, { copied: "CREATE TABLE t (id INT PRIMARY KEY)", logged: "INSERT t VALUES (1)" });
   const warns = async (meta: typeof config.meta, removesMeta: boolean) =>
     (await checkTask(world, [{ ...config, meta }], { removesMeta })).text.includes("26148");
-  expect(await warns(null, true)).toBe(false);
+  const ofCopy = [await warns(null, true), await warns(null, false), await warns(config.meta, true)];
+  expect(ofCopy, "the copy's position counts as one").toEqual([true, false, false]);
   await catchUp(config);
   expect([await warns(null, true), await warns(null, false), await warns(config.meta, true)]).toEqual([true, false, true]);
   const [{ binlog_name: binlogName = "", binlog_pos } = {}] = await target.sql(
@@ -72,4 +73,7 @@ test("the prechecks warn if a task begins at the present, and nothing says that 
   expect(await warns({ name: "new" })).toBe(false);
   await source.sql("INSERT d.t VALUES (1)");
   expect([await warns({ name: "new" }), await warns({ name: "new", meta: config.meta }), await warns({})]).toEqual([true, false, false]);
+  await target.sql("UPDATE dm_meta.task_copy_table SET low_file = ''");
+  const { text } = await checkTask(world, [{ ...config, meta: null }], { removesMeta: true });
+  expect(text, "records that are about to be removed say nothing").toContain("26156");
 });
