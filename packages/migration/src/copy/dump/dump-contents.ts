@@ -67,7 +67,10 @@ export async function readDumpContents(folder: Pick<DumpFolder, "read">, all: re
 
   const present = new Set(all);
   const isBackup = (name: string) => present.has(name.replace(/\.\w+$/, "")) && !name.endsWith(".sql");
-  const mayHoldRows = (name: string) => /\.(?:sql|(?:csv|tsv|dat|parquet)(?:\.\w+)?)$/i.test(name) && !otherObjects.test(name);
+  // Other text files are the user's notes.
+  const isTableText = (name: string) => tables.has(/^(.+?)(?:\.\d+)*\.txt(?:\.\w+)?$/i.exec(name)?.[1] ?? "");
+  const mayHoldRows = (name: string) =>
+    isTableText(name) || (/\.(?:sql|(?:csv|tsv|dat|parquet)(?:\.\w+)?)$/i.test(name) && !otherObjects.test(name));
   return {
     files: new Map(names.flatMap((name) => (files.has(name) ? [[name, files.get(name) as DumpFile] as const] : []))),
     strays: names.filter((name) => !files.has(name) && mayHoldRows(name) && !isBackup(name)),

@@ -92,6 +92,11 @@ describe.each([
     });
   });
 
+  test.each(["d.f.txt", "d.f.00001.txt.gz"])("raise a warning for %s, but not for notes", async (name) => {
+    const status = await load({ "d.f-schema.sql": "CREATE TABLE f (a INT);", [name]: "1\n", "d.notes.txt": "", "notes.txt": "" });
+    expect(status).toMatchObject({ load: { warnings: [{ code: 34034, detail: expect.stringContaining(`${name} is not understood`) }] } });
+  });
+
   test("raise a warning for a column without a charset", async () => {
     // It gets its family's default, and MariaDB has no equal of MySQL's.
     const ofCollation = flavor === "mysql" ? [{ code: 26144 }] : [];
