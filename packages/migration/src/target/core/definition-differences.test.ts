@@ -150,6 +150,12 @@ test("the index of a foreign key may have other leading underscores, but no othe
   expect(differences(table("KEY _f (a)"), table("UNIQUE KEY f (a)"))).toHaveLength(2);
 });
 
+test("MySQL's two forms of an empty binary default are no difference", () => {
+  const table = (value: string) => `(r longblob NOT NULL DEFAULT (${value}))`;
+  expect(differences(["mysql", table("x''")], ["mysql", table("_binary''")])).toEqual([]);
+  expect(differences(["mysql", table("x''")], ["mysql", table("_binary'a'")])).toHaveLength(1);
+});
+
 test("a full-text index without its parser is a difference", () => {
   const table = (parser: string) => `(s text, FULLTEXT KEY f (s) ${parser})`;
   expect(differences(["mysql", table("/*!50100 WITH PARSER `ngram` */")], ["mariadb", table("")])).toEqual([

@@ -380,9 +380,11 @@ function defaultText({ defaultSql, type, generated, autoIncrement }: ColumnDefin
   const isSameFamily = source === target;
   if (defaultSql === undefined || generated !== undefined || autoIncrement) return undefined;
   if (/^\(?NULL\)?$/i.test(defaultSql)) return "NULL";
+  // A translation writes the second for the first, also between versions of MySQL.
+  if (/^\((?:x|_binary ?)''\)$/.test(defaultSql)) return "''";
   // MySQL prints DEFAULT (-1) as (-(1)), and keeps the words TRUE and FALSE.
   const signed = truthValues.get(defaultSql) ?? defaultSql.replace(/^\(-\(([\d.]+)\)\)$/, "(-$1)");
-  const bare = isSameFamily ? defaultSql : signed.replace(/^\((?:_\w+ ?)?('(?:[^'\\]|''|\\.)*'|-?[\d.]+|0x\w*|x'')\)$/s, "$1");
+  const bare = isSameFamily ? defaultSql : signed.replace(/^\((?:_\w+ ?)?('(?:[^'\\]|''|\\.)*'|-?[\d.]+|0x\w*)\)$/s, "$1");
   if (!/^(?:'(?:[^'\\]|''|\\.)*'|[-\d.e+]+|[bx]'\w*'|0x\w*)$/s.test(bare)) return computed;
   if (bare === "x''") return "''";
   if (isBytesType(type.name) && !isLargeType(type.name) && target !== "tidb") return bytesText(bare, type);
