@@ -4,15 +4,13 @@ import { type Connection, dialectOf, quoteIdentifier, quoteTable } from "@skein/
 import { takesSequences } from "../copy/core/row-rules.ts";
 import { listTables } from "../copy/source/source.ts";
 import { dmErrors } from "../errors.ts";
-import type { TableSelection } from "../filter/core/table-selection.ts";
+import type { TableFilter } from "../filter/core/table-filter.ts";
 import { commentVersion } from "../sync/ddl/server-defaults.ts";
-
-type Filter = TableSelection["filter"];
 
 /** `source` is in "text" mode. */
 export async function omittedObjects(
   source: Connection,
-  filter: Filter,
+  filter: TableFilter,
   target: Pick<Connection, "flavor" | "isTiDB">,
   signal: AbortSignal,
 ): Promise<CodedError[]> {
@@ -23,7 +21,7 @@ export async function omittedObjects(
   ];
 }
 
-async function sequences(source: Connection, filter: Filter, signal: AbortSignal): Promise<CodedError[]> {
+async function sequences(source: Connection, filter: TableFilter, signal: AbortSignal): Promise<CodedError[]> {
   return (source.flavor === "mariadb" ? await listTables(source, signal) : [])
     .filter(({ schema, table, kind }) => kind === "sequence" && filter.tableAllowed(schema, table))
     .map(({ schema, table }) => dmErrors.sequenceOmitted([quoteTable(schema, table)]));
@@ -35,7 +33,7 @@ const schemaOptions = [
   { column: "DEFAULT_ENCRYPTION", isSet: /^YES$/, option: "ENCRYPTION='Y'" },
 ];
 
-async function familyOptions(source: Connection, filter: Filter, signal: AbortSignal): Promise<CodedError[]> {
+async function familyOptions(source: Connection, filter: TableFilter, signal: AbortSignal): Promise<CodedError[]> {
   const schemas = await source.queryObjects("SELECT * FROM information_schema.SCHEMATA", signal);
   return schemas.flatMap((schema) => {
     const name = schema["SCHEMA_NAME"] ?? "";
@@ -49,7 +47,7 @@ async function familyOptions(source: Connection, filter: Filter, signal: AbortSi
 const readOnlySince = 80_022;
 
 /** No target gets that option from the copy, which has to write there. */
-async function readOnlySchemas(source: Connection, filter: Filter, signal: AbortSignal): Promise<CodedError[]> {
+async function readOnlySchemas(source: Connection, filter: TableFilter, signal: AbortSignal): Promise<CodedError[]> {
   if (source.flavor !== "mysql" || commentVersion(source.serverVersion) < readOnlySince) return [];
   const sql = "SELECT SCHEMA_NAME FROM information_schema.SCHEMATA_EXTENSIONS WHERE OPTIONS LIKE '%READ ONLY=1%'";
   return (await source.query(sql, signal)).rows

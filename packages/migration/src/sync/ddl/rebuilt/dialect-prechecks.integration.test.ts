@@ -176,7 +176,7 @@ async function afterCopyWith(source: DatabaseServer, target: DatabaseServer, mod
   await copy.run(never);
   const replicated = async () => {
     await using reader = await openConnection(world, endpointOf(config.to), { mode: "bytes" });
-    const running = start(config, "w1", world, await loadCopyState(reader, config, source === mariadb10 ? "mariadb" : "mysql"));
+    const running = start(config, "w1", world, await loadCopyState(reader, config, source.family));
     onTestFinished(running.kill);
     await synced(running, config);
     return await comparedWarnings(running);
