@@ -156,7 +156,8 @@ export const nodeDisk: Disk = {
   stat: async (path) => {
     try {
       const facts = await stat(path);
-      return { kind: facts.isFile() ? "file" : facts.isDirectory() ? "folder" : "other", sizeBytes: facts.size, modifiedMs: facts.mtimeMs };
+      const kind = facts.isFile() ? "file" : facts.isDirectory() ? "folder" : "other";
+      return { kind, sizeBytes: facts.size, modifiedMs: facts.mtimeMs, createdMs: facts.birthtimeMs };
     } catch (error) {
       const { code } = error as NodeJS.ErrnoException;
       if (code === "ENOENT" || code === "ENOTDIR") return null;

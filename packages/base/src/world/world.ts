@@ -66,6 +66,8 @@ export interface FileFacts {
   readonly kind: "file" | "folder" | "other";
   readonly sizeBytes: number;
   readonly modifiedMs: number;
+  /** When the file system created it, which a copy does not keep. Missing or 0 where that is not recorded. */
+  readonly createdMs?: number;
 }
 
 export interface DiskFile extends AsyncDisposable {

@@ -31,6 +31,8 @@ export interface RaftOptions {
    * keeps leader leases safe (SPEC R9). Default false.
    */
   readonly isRestarted?: boolean;
+  /** Set when the log may lack entries that this peer acknowledged, as in a copy of its disk (SPEC R13). Default false. */
+  readonly mayBeRolledBack?: boolean;
   /** Ticks during which it must not vote, inherited from an earlier replica (`Raft.promiseTicks`). Default 0. */
   readonly promiseTicks?: number;
   /** Committed entries that are handed out and not reported as applied; over it no more are handed out. Default 16 384. */

@@ -90,11 +90,6 @@ export class RaftLog {
     return this.term(index) === term;
   }
 
-  /** Whether a log that ends there has everything that this one has committed, or could have (paper §5.4.1). */
-  isUpToDate(lastIndex: number, lastTerm: number): boolean {
-    return lastTerm > this.lastTerm || (lastTerm === this.lastTerm && lastIndex >= this.lastIndex);
-  }
-
   append(entries: readonly Entry[]): void {
     const first = entries[0];
     if (first === undefined) return;

@@ -8,6 +8,7 @@
  *      └───────── a higher term, or a leader of this term ─────────┴── no quorum heard ─┘
  */
 import { assert, assertNever } from "@skein/base";
+import { Doubt, isUpToDate, type LogEnd } from "./doubt.ts";
 import { countSurvivorVotes, type IsFailed, survivorsHaveQuorum } from "./forced-quorum.ts";
 import { Leadership } from "./leadership.ts";
 import { applyChange, countVotes, decodeChange, isVoter } from "./membership.ts";
@@ -60,6 +61,8 @@ export class Raft {
   #soonTicks = 0;
   #soonTries = 0;
 
+  /** Set while its disk may have been rolled back. */
+  #doubt: Doubt | null;
   #hasForgotten = false;
   #isContradicted = false;
   /** Set between `force` and `endForce`. */
@@ -80,6 +83,7 @@ export class Raft {
     this.#priority = options.priority ?? 0;
     this.#saidHardState = options.hardState;
     this.#silence = new Silence(options.isRestarted === true ? options.electionTicks : 0, options.promiseTicks ?? 0);
+    this.#doubt = options.mayBeRolledBack === true ? new Doubt() : null;
     this.#drawElectionTimeout();
   }
 
@@ -134,6 +138,10 @@ export class Raft {
   /** It withholds its vote because of promises it may have made before restarting, and has seen no leader since. */
   get isSilentOfRestart(): boolean {
     return this.#silence.isOfRestart && this.#leader === 0 && this.#role !== "leader";
+  }
+  /** It began with the option of that name, and no leader has confirmed its log since. */
+  get mayBeRolledBack(): boolean {
+    return this.#doubt !== null;
   }
   /**
    * The log lacks entries that this peer has acknowledged, so its disk was rolled back. The peer stops participating and must be replaced
@@ -354,6 +362,7 @@ export class Raft {
       this.#hasForgotten ||= message.term > this.#term || message.commit > this.#log.lastIndex;
     if (message.kind === "append" && message.term >= this.#term) this.#isContradicted ||= this.#contradictsCommitted(message);
     if (this.#isUnfit) return;
+    if (message.kind === "vote" || message.kind === "preVote") this.#doubt?.heard(message.from, message);
     if (this.#silence.ticks > 0 && (message.kind === "vote" || message.kind === "preVote") && !message.isTransfer) return;
     if (message.term > this.#term) {
       const isVoteRequest = message.kind === "vote" || message.kind === "preVote";
@@ -382,6 +391,8 @@ export class Raft {
       case "heartbeat":
         this.#followLeader(message.from);
         this.#log.commitTo(message.commit);
+        // It has all commits of earlier terms, and those of this term that the leader counted it for.
+        if (this.#doubt !== null && this.#log.term(message.commit) === this.#term) this.#doubt = null;
         return this.#send(message.from, { kind: "heartbeatAnswer", context: message.context });
       case "snapshot":
         this.#followLeader(message.from);
@@ -495,7 +506,7 @@ export class Raft {
       this.#vote = this.id;
     }
     this.#answers.clear();
-    this.#answers.set(this.id, true);
+    if (this.#maySupport(this.#log, isTransfer || this.isForced)) this.#answers.set(this.id, true);
     const body = {
       kind,
       lastIndex: this.#log.lastIndex,
@@ -528,6 +539,7 @@ export class Raft {
   #becomeLeader(): void {
     this.#role = "leader";
     this.#leader = this.id;
+    this.#doubt = null;
     this.#answers.clear();
     this.#electionElapsed = 0;
     // A peer that asked for votes has stored its term by now; a sole voter has not.
@@ -566,10 +578,10 @@ export class Raft {
       message.kind === "preVote"
         ? message.term > this.#term || (this.#vote === 0 && this.#leader === 0) || this.#vote === message.from
         : this.#vote === message.from || (this.#vote === 0 && this.#leader === 0);
-    const isBehind = !this.#log.isUpToDate(message.lastIndex, message.lastTerm);
+    const isBehind = !isUpToDate(message, this.#log);
     const isEqual = message.lastIndex === this.#log.lastIndex && message.lastTerm === this.#log.lastTerm;
     const isOutranked = isEqual && message.priority < this.#priority && !message.isTransfer;
-    const granted = canVote && !isBehind && !isOutranked;
+    const granted = canVote && !isBehind && !isOutranked && this.#maySupport(message, message.isTransfer);
     if (message.kind === "preVote") {
       // A grant carries the requested term, so that it is not mistaken for a stale response.
       this.#messages.push({
@@ -585,6 +597,11 @@ export class Raft {
       this.#electionElapsed = 0;
     }
     this.#sendAfterPersist(message.from, this.#answer("voteAnswer", granted));
+  }
+
+  /** A transfer needs no doubt: its candidate has the leader's whole log or, if forced, needs the vote of every survivor. */
+  #maySupport(candidate: LogEnd, isTransfer: boolean): boolean {
+    return isTransfer || this.#doubt?.allowsVoteFor(candidate, this.id, this.#membership) !== false;
   }
 
   #answer(kind: "voteAnswer" | "preVoteAnswer", granted: boolean): MessageBody {

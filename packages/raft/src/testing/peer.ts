@@ -37,6 +37,7 @@ interface PeerOptions {
   priority?: number;
   draw?: () => number;
   isRestarted?: boolean;
+  mayBeRolledBack?: boolean;
   promiseTicks?: number;
   applyingMax?: number;
   commitGroups?: RaftOptions["commitGroups"];
@@ -63,6 +64,7 @@ export function peer(id: PeerId, options: PeerOptions = {}): Raft {
     applyBytesMax: 1024,
     priority: options.priority ?? 0,
     isRestarted: options.isRestarted ?? false,
+    mayBeRolledBack: options.mayBeRolledBack ?? false,
     applyingMax: options.applyingMax ?? 16,
     commitGroups: options.commitGroups ?? (() => null),
   });

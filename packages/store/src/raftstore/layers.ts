@@ -45,6 +45,7 @@ import { SnapshotFiles } from "./snapshots/snapshot-files.ts";
 import { SnapshotReceiver } from "./snapshots/snapshot-receiver.ts";
 import { SnapshotSender } from "./snapshots/snapshot-sender.ts";
 import { Centres } from "./state/centres.ts";
+import { CopiedReplicas } from "./state/copied-replicas.ts";
 import type { Peer } from "./state/peer.ts";
 import { ReadSnapshots } from "./state/read-snapshots.ts";
 import { Replicas } from "./state/replicas.ts";
@@ -72,6 +73,8 @@ export interface RaftStoreConfig {
   readonly repairDamagedLog?: boolean;
   /** Engine keys lost to damage. Replicas that contain any of them are discarded. */
   readonly damagedSpans?: readonly KeySpan[];
+  /** Given if the folder is a copy that may lack acknowledged writes. Called once every replica is known to be complete. */
+  readonly confirmCopy?: (() => Promise<void>) | undefined;
   /** Called once when the store cannot continue (its log or engine failed): the process must end. */
   readonly onFatal?: (error: Error) => void;
 }
@@ -91,7 +94,8 @@ export function buildLayers(world: World, config: RaftStoreConfig, onLead: (peer
     },
     onFatal: (error) => config.onFatal?.(error),
   });
-  const replicas: Replicas = new Replicas(runtime, centres, { onGone: (peer) => logGc.forget(peer) });
+  const copied = new CopiedReplicas(runtime, config.confirmCopy);
+  const replicas: Replicas = new Replicas(runtime, centres, copied, { onGone: (peer) => logGc.forget(peer) });
   const state = { runtime, replicas, centres, pd, transport, safePoint: new SafePoint(engine), readSnapshots: new ReadSnapshots(engine) };
 
   const outbox: Outbox = new Outbox(state, {
@@ -164,7 +168,7 @@ export function buildLayers(world: World, config: RaftStoreConfig, onLead: (peer
   const inbox = new Inbox(all);
   const drLag = new DrLag(all);
   const drExchange = new DrExchange({ ...all, inbox, drLag, drChecks: new DrChecks(all) });
-  return { ...all, inbox, drExchange, duties: new Duties(all), pdActions: new PdActions(all), startup: new Startup(all) };
+  return { ...all, inbox, drExchange, duties: new Duties({ ...all, copied }), pdActions: new PdActions(all), startup: new Startup(all) };
 
   function announceLeader(peer: Peer): void {
     onLead(peer);

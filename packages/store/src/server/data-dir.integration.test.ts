@@ -1,8 +1,8 @@
-import { mkdir, mkdtemp, readdir, rm, writeFile } from "node:fs/promises";
+import { chmod, cp, mkdir, mkdtemp, readdir, rename, rm, writeFile } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { nodeWorld } from "@skein/base";
-import { afterEach, expect, test } from "vitest";
+import { afterEach, describe, expect, test } from "vitest";
 import { storeErrors } from "../errors.ts";
 import { explainDenied, openDataDir } from "./data-dir.ts";
 
@@ -31,6 +31,57 @@ test("an empty folder is claimed by a store for good", async () => {
   expect(await codeOf(open(path))).toBe(0);
   expect(await codeOf(open(path))).toBe(0);
   expect(await readdir(path)).toEqual(["STORE", "db"]);
+});
+
+describe("a folder that may lack its store's last writes", () => {
+  /** Opens and closes it in order. */
+  async function isInDoubt(path: string, trustsCopy = false): Promise<boolean> {
+    await using opened = await openDataDir(world, { path, enableTtl: false, cacheBytes: 1024 * 1024, trustsCopy });
+    return opened.confirmCopy !== undefined;
+  }
+  async function copyOf(path: string): Promise<string> {
+    const copy = await folder();
+    await cp(path, copy, { recursive: true, preserveTimestamps: true });
+    return copy;
+  }
+  async function copyOfRunning(): Promise<string> {
+    const path = await folder();
+    await using _running = await open(path);
+    return await copyOf(path);
+  }
+
+  test("is one copied from a running store, at every start until it is confirmed", async () => {
+    const copy = await copyOfRunning();
+    expect([await isInDoubt(copy), await isInDoubt(copy)]).toEqual([true, true]);
+    {
+      await using opened = await open(copy);
+      await opened.confirmCopy?.();
+    }
+    expect(await isInDoubt(copy)).toBe(false);
+  });
+
+  test("is accepted for good once the operator trusts it", async () => {
+    const copy = await copyOfRunning();
+    expect([await isInDoubt(copy, true), await isInDoubt(copy)]).toEqual([false, false]);
+  });
+
+  test("is not one copied after an orderly stop", async () => {
+    const path = await folder();
+    await isInDoubt(path);
+    expect(await isInDoubt(await copyOf(path))).toBe(false);
+  });
+
+  test("is not the folder of a crashed store, even with another name and other permissions", async () => {
+    const [path, moved] = [join(await folder(), "old"), join(await folder(), "new")];
+    {
+      await using _running = await open(path);
+      await cp(join(path, "RUNNING"), join(path, "left"));
+    }
+    await rename(join(path, "left"), join(path, "RUNNING"));
+    await chmod(join(path, "STORE"), 0o640);
+    await rename(path, moved);
+    expect(await isInDoubt(moved)).toBe(false);
+  });
 });
 
 test("two processes cannot use one folder", async () => {

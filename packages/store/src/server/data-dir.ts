@@ -4,6 +4,7 @@
  *   STORE   what the folder is: `{"format":1,"enableTtl":false}`; made first, before anything else is in the folder
  *   db/     the engine; its lock keeps a second process out
  *   raft/   the log and snapshots on their way
+ *   RUNNING there unless the store stopped in order (`running-mark.ts`)
  *   SPARE   room for a full disk (`spare-room.ts`)
  *   DAMAGED keys that were lost to damage, until the replicas that they belong to are given up: `[["<first>","<last>"]]` in hex
  *   tmp names beside STORE are its own atomic writes
@@ -16,6 +17,7 @@ import { findDamage, isOfStoreItself, patchFiles } from "../engine/check-files.t
 import { openClassicEngine } from "../engine/classic-engine.ts";
 import type { KeySpan } from "../engine/core/level-files.ts";
 import { storeErrors } from "../errors.ts";
+import { markRunning, type RunningMark } from "./running-mark.ts";
 import { giveUpSpareRoom } from "./spare-room.ts";
 
 const format = 1;
@@ -37,6 +39,8 @@ export interface DataDir extends AsyncDisposable {
   readonly damaged: readonly KeySpan[];
   /** Confirms that the replicas were discarded. */
   damageIsDealtWith(): Promise<void>;
+  /** For `RaftStoreConfig.confirmCopy`. */
+  readonly confirmCopy: RunningMark["confirmCopy"];
 }
 
 /** Rejects with `foreignDataDir`, `newerDataDir`, `ttlChanged`, `dataDirLocked`, `dataDamaged` or `badDataDir`. */
@@ -48,6 +52,7 @@ export async function openDataDir(
     readonly cacheBytes: number;
     readonly pageCacheBytes?: number;
     readonly repairDamage?: boolean;
+    readonly trustsCopy?: boolean;
   },
 ): Promise<DataDir> {
   const { path, enableTtl } = options;
@@ -73,7 +78,15 @@ export async function openDataDir(
   const pages = new PageCache(options.pageCacheBytes ?? 0);
   // With equal sizes, all replicas of a busy region would flush at the same moment and leave no fast majority.
   const layerBytes = Math.round(defaultLimits.layerBytes * (0.75 + world.random.float() / 2));
-  const engine = await BufferedEngine.open(new CachedEngine(stored, pages), { ...defaultLimits, layerBytes });
+  await using stack = new AsyncDisposableStack();
+  const engine = stack.use(await BufferedEngine.open(new CachedEngine(stored, pages), { ...defaultLimits, layerBytes }));
+  const running = { folder: path, lastingFile: `${path}/${markerName}`, trustsCopy: options.trustsCopy === true };
+  const { confirmCopy } = stack.use(
+    await markRunning(world, running).catch((error: unknown) => {
+      throw storeErrors.badDataDir([path, textOf(error)], error);
+    }),
+  );
+  const owned = stack.move();
   return {
     engine,
     pages,
@@ -81,7 +94,8 @@ export async function openDataDir(
     raftFolder: `${path}/raft`,
     damaged,
     damageIsDealtWith: () => world.disk.remove(`${path}/${damagedName}`),
-    [Symbol.asyncDispose]: () => engine[Symbol.asyncDispose](),
+    confirmCopy,
+    [Symbol.asyncDispose]: () => owned.disposeAsync(),
   };
 }
 

@@ -72,6 +72,7 @@ export async function startTikvServer(
       cacheBytes: config.integer("storage.block-cache.capacity"),
       pageCacheBytes: config.integer("storage.page-cache.capacity"),
       repairDamage: config.flag("storage.repair-damaged-data"),
+      trustsCopy: config.flag("storage.accept-older-data"),
     }),
   );
   const pd = stack.adopt(createPdClient(world, { endpoints: config.pdEndpoints, ...withTls }), (each) => each.close());
@@ -112,6 +113,7 @@ export async function startTikvServer(
       options: raftOptionsOf(config),
       repairDamagedLog: config.flag("raftstore.repair-damaged-log"),
       damagedSpans: folder.damaged,
+      confirmCopy: folder.confirmCopy,
       onFatal: (error) => end(error),
     }),
   );

@@ -8,6 +8,7 @@ import type { Merging } from "../orders/merging.ts";
 import type { RegionChecks } from "../orders/region-checks.ts";
 import type { PdLink } from "../pd-link.ts";
 import type { Centres } from "../state/centres.ts";
+import type { CopiedReplicas } from "../state/copied-replicas.ts";
 import type { Peer } from "../state/peer.ts";
 import type { Replicas } from "../state/replicas.ts";
 import type { Runtime } from "../state/runtime.ts";
@@ -21,6 +22,7 @@ interface Uses {
   readonly runtime: Runtime;
   readonly replicas: Replicas;
   readonly centres: Centres;
+  readonly copied: CopiedReplicas;
   readonly pd: PdLink;
   readonly turn: Turn;
   readonly sleep: Sleep;
@@ -43,11 +45,12 @@ export class Duties {
   }
 
   tick(): void {
-    const { runtime, replicas, turn, applier, logGc, reports } = this.#uses;
+    const { runtime, replicas, copied, turn, applier, logGc, reports } = this.#uses;
     const tick = ++runtime.tick;
     for (const peer of replicas.awake) this.#tickPeer(peer);
     if (applier.hasWork) turn.runSoon();
     if (tick % runtime.options.logGcTicks === 0) logGc.collect();
+    copied.tick();
     reports.tick();
     if (tick % runtime.options.storeHeartbeatTicks === 0 || tick === 1) runtime.background(reports.store());
   }

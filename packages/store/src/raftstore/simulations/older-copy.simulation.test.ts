@@ -1,8 +1,9 @@
 /** A store that runs on an older copy of its own data. */
 import { expect, test } from "vitest";
 import type { Region } from "../core/region.ts";
+import type { RaftStore } from "../raft-store.ts";
 import { backUp, restore } from "../testing/backup.ts";
-import { type Machine, StoreCluster } from "../testing/cluster.ts";
+import { type Machine, rowOf, StoreCluster } from "../testing/cluster.ts";
 
 const bytes = (text: string) => new TextEncoder().encode(text);
 
@@ -37,6 +38,51 @@ test.each([false, true])("P8: a store has writes that the others went on without
     const removal = cluster.until("it is out of the region", () => cluster.leader(id)?.peer.region.peers.length === 2);
     if (acceptsOlderData) await removal;
     else await expect(removal).rejects.toThrow(new RegExp(`${witness.name}: .*72112`));
+  }
+});
+
+test.each([false, true])("R13: a known copy elects nobody without the store that has its writes; after a split: %s", async (splits) => {
+  for (let seed = 1; seed <= 8; seed++) {
+    const cluster = new StoreCluster({ seed, stores: 3, options: { hibernate: seed % 2 === 0 } });
+    await cluster.start(3);
+    const first = (cluster.pd.firstRegion as Region).id;
+    await putKey(cluster, first, "a");
+    const witness = cluster.machines.find(({ store }) => store === cluster.leader(first)?.store) as Machine;
+    const [old, third] = cluster.machines.filter((machine) => machine !== witness) as [Machine, Machine];
+    cluster.crash(old, "kill");
+    const backup = await cluster.sim.complete(backUp(cluster, old));
+    await cluster.boot(old);
+    // The copy has never heard of the new region, which takes the first keys.
+    const parts = splits ? await cluster.sim.complete((witness.store as RaftStore).split(first, [rowOf("m")])) : [];
+    const id = parts[0]?.id ?? first;
+    await cluster.until("the third store has the region", () => third.store?.peers.get(id)?.isInitialized === true);
+    cluster.crash(third, "kill");
+    await putKey(cluster, id, "kept");
+    for (const machine of [old, witness]) cluster.crash(machine, "kill");
+    await cluster.sim.complete(restore(cluster, old, backup));
+    old.isCopy = true;
+    // As over TCP, what was sent to its former process does not reach it.
+    await cluster.sim.complete(cluster.sim.world(witness.name).clock.sleep(10));
+    for (const machine of [old, third]) await cluster.boot(machine);
+    await cluster.sim.complete(cluster.sim.world(old.name).clock.sleep(30_000));
+    expect([cluster.leader(id)?.store.storeId, old.isCopy]).toEqual([undefined, true]);
+    await cluster.boot(witness);
+    await cluster.until("all have the write", () => cluster.up.every(({ store }) => store.engine.get("default", bytes("kept")) !== null));
+    await cluster.until("the copy is confirmed", () => old.isCopy === false);
+  }
+});
+
+test.each([1, 2, 3])("R13: %i stores that were all copied after a crash serve again", async (stores) => {
+  for (let seed = 1; seed <= 6; seed++) {
+    const cluster = new StoreCluster({ seed, stores, options: { hibernate: seed % 2 === 0 } });
+    await cluster.start(stores);
+    const { id } = cluster.pd.firstRegion as Region;
+    await putKey(cluster, id, "a");
+    for (const machine of cluster.machines) cluster.crash(machine, "power");
+    for (const machine of cluster.machines) await cluster.boot(Object.assign(machine, { isCopy: true }));
+    await putKey(cluster, id, "b");
+    await cluster.until("all are confirmed", () => cluster.machines.every(({ isCopy }) => isCopy === false));
+    expect(cluster.leader(id)?.store.engine.get("default", bytes("a"))).toEqual(Buffer.from("v"));
   }
 });
 

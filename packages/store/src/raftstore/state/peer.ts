@@ -54,6 +54,7 @@ interface PeerInit extends PeerOrigin {
   readonly log: RegionLog;
   readonly options: RaftStoreOptions;
   readonly draw: (limit: number) => number;
+  readonly mayBeRolledBack: boolean;
   readonly silentStores: ReadonlySet<number>;
   readonly commitGroups: (peer: Peer) => CommitGroups | null;
 }
@@ -190,6 +191,7 @@ export class Peer {
       autoLeave: false,
       commitGroups: () => commitGroups(this),
       isRestarted: init.isRestarted,
+      mayBeRolledBack: init.mayBeRolledBack,
       promiseTicks: init.promiseTicks ?? 0,
     });
   }

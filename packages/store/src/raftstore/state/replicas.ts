@@ -5,6 +5,7 @@ import type { Region } from "../core/region.ts";
 import { raftstoreErrors } from "../errors.ts";
 import type { Centres } from "./centres.ts";
 import { ComingSplits } from "./coming-splits.ts";
+import type { CopiedReplicas } from "./copied-replicas.ts";
 import { Peer, type PeerOrigin } from "./peer.ts";
 import { regionStateIn } from "./records.ts";
 import { RegionIndex } from "./region-index.ts";
@@ -34,12 +35,14 @@ export class Replicas {
   readonly loggedAtStart = new Set<number>();
   readonly #reserved = new RegionIndex<{ readonly region: Region }>();
   readonly #runtime: Runtime;
+  readonly #copied: CopiedReplicas;
   readonly #events: Events;
   readonly #commitGroups: Centres["commitGroups"];
 
-  constructor(runtime: Runtime, centres: Centres, events: Events) {
+  constructor(runtime: Runtime, centres: Centres, copied: CopiedReplicas, events: Events) {
     this.#commitGroups = (peer) => centres.commitGroups(peer);
     this.#runtime = runtime;
+    this.#copied = copied;
     this.#events = events;
   }
 
@@ -102,11 +105,13 @@ export class Replicas {
       log,
       options,
       draw: (limit) => world.random.below(limit),
+      mayBeRolledBack: this.#copied.mayBeRolledBack,
       silentStores: this.silentStores,
       commitGroups: this.#commitGroups,
     });
     this.peers.set(region.id, peer);
     this.awake.add(peer);
+    this.#copied.add(peer);
     if (peer.isInitialized) this.#occupy(peer);
     return peer;
   }

@@ -25,6 +25,8 @@ export interface Machine {
   storeId: number;
   life: number;
   store: RaftStore | null;
+  /** Its folder is known to be a copy, and has not been confirmed yet. */
+  isCopy?: boolean;
 }
 
 export interface ClusterConfig {
@@ -136,6 +138,7 @@ export class StoreCluster {
         if (!isDead()) this.failures.push(`${machine.name}: ${error.stack ?? error.message}`);
       },
       repairDamagedLog: this.repair,
+      confirmCopy: machine.isCopy === true ? async () => void (machine.isCopy = false) : undefined,
       ...this.#config.store,
     });
     await register?.(store);
