@@ -111,6 +111,22 @@ describe.each([
     expect(await target.sql(later)).toEqual([{ cp_table: "plain" }]);
   });
 
+  test("can be run by another client in its own time zone, with children before their parents", async () => {
+    await source.sql(`SET time_zone = '+00:00'; CREATE DATABASE o COLLATE utf8mb4_bin; USE o; CREATE TABLE parent (id INT PRIMARY KEY);
+      CREATE TABLE child (id INT, at TIMESTAMP NULL DEFAULT '2020-01-01 00:00:00', FOREIGN KEY (id) REFERENCES parent (id));
+      INSERT parent VALUES (1); INSERT child VALUES (1, '2021-01-01 00:00:00')`);
+    await using dump = createDumpUnit(world, config({ mode: "dump" }, "-B o"));
+    await dump.run(never);
+    await source.sql("DROP DATABASE o");
+    await target.sql("CREATE DATABASE o");
+    for (const file of ["parent-schema", "child-schema", "child.0000000000000", "parent.0000000000000"])
+      await target.sql(`USE o; SET time_zone = '+09:00'; ${await readFile(join(folder, "dump", `o.${file}.sql`), "utf8")}`);
+    await target.sql("INSERT o.child (id) VALUES (1)");
+    const times = await target.sql("SELECT CAST(UNIX_TIMESTAMP(at) AS CHAR) AS at FROM o.child ORDER BY 1");
+    await target.sql("DROP DATABASE o");
+    expect(times).toEqual([{ at: "1577836800" }, { at: "1609459200" }]);
+  });
+
   test("are not written if tables change their names before they are read", async () => {
     await source.sql("CREATE DATABASE w; CREATE TABLE w.a (a INT); CREATE TABLE w.b (a INT)");
     let swapped: Promise<unknown> | undefined;

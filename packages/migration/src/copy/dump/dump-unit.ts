@@ -42,6 +42,9 @@ import type { DumpClaim, DumpWriter } from "./dump-folder.ts";
 import { openDumpFolder } from "./open-dump-folder.ts";
 
 const fileHead = "/*!40101 SET NAMES binary*/;\n";
+/** What other loaders need to be told: Skein's own sets both itself. */
+const withoutKeyChecks = "/*!40014 SET FOREIGN_KEY_CHECKS=0*/;\n";
+const inUtc = "/*!40103 SET TIME_ZONE='+00:00' */;\n";
 const defaultStatementBytes = 1_000_000;
 const snapshotTriesMax = 10;
 
@@ -214,7 +217,9 @@ class DumpUnit implements Unit {
     const source = definitionToDump(this.#definitions.get(listed) ?? present, present);
     const exact = withExactDefaults(source.create, await readExactDefaults(connection, source.definition, signal));
     const create = withReferenceSystems(exact, await referenceSystems(connection, source, signal));
-    await claim.write(dumpFileName({ kind: "table", schema, table }), `${fileHead}SET FOREIGN_KEY_CHECKS=0;\n${create};\n`);
+    const zone = source.definition.columns.some(({ type }) => type.name === "timestamp") ? inUtc : "";
+    await claim.write(dumpFileName({ kind: "table", schema, table }), `${fileHead}SET FOREIGN_KEY_CHECKS=0;\n${zone}${create};\n`);
+    const dataHead = `${fileHead}${source.definition.foreignKeys.length > 0 ? withoutKeyChecks : ""}${zone}`;
     if (kind === "merge") return; // its rows are those of other tables
     this.#hasOtherEngines ||= hasRowsWithoutTransactions(source.definition);
     const columns = copyColumns(source.definition, null, [], { isJsonExact: hasJsonTable(connection), isInAnyZone: where !== null });
@@ -244,8 +249,8 @@ class DumpUnit implements Unit {
       if (file === null) {
         const number = `${String(chunk++).padStart(9, "0")}0000`;
         file = await claim.create(dumpFileName({ kind: "data", schema, table, number }));
-        await file.append(Buffer.from(fileHead));
-        offset = fileHead.length;
+        await file.append(Buffer.from(dataHead));
+        offset = dataHead.length;
         rowsInFile = 0;
       }
       await file.append(piece);
