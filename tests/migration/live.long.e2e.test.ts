@@ -222,6 +222,8 @@ test("after a failover a source moves to the replica, once that has everything",
   await using replica = await startMariadb(live.cluster.world, { gtid: true, serverId: 77, settings: { "log-slave-updates": "ON" } });
   await using session = await openSql(replica);
   const gtids = async () => (await live.from.query("SELECT @@gtid_binlog_pos AS g"))[0]?.["g"];
+  // The replica never logs a transaction of this domain.
+  await live.from.query("SET gtid_domain_id = 7; DROP DATABASE IF EXISTS idle; SET gtid_domain_id = 0");
   await session.query(`RESET MASTER; SET GLOBAL gtid_slave_pos = '${await gtids()}'`);
   await live.from.query("CREATE DATABASE ha; CREATE TABLE ha.a (id INT PRIMARY KEY); INSERT INTO ha.a VALUES (1)");
   await live.must("start-task", await live.file("ha", ["a"]));

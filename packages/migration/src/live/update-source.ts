@@ -1,7 +1,7 @@
 /** `operate-source update`: a new address, account or certificate for a source, whose tasks then continue from their checkpoints. */
 
 import type { World } from "@skein/base";
-import { currentPosition, gtidSetSubtract, logOwner, parseGtidSet, quoteText } from "@skein/mysql";
+import { type Connection, currentPosition, gtidSetSubtract, logOwner, parseGtidSet, quoteText } from "@skein/mysql";
 import { dbConfigOf, type SourceConfig } from "../config/source-config.ts";
 import { sourceFromToml, sourceToToml } from "../config/stored.ts";
 import type { SubtaskConfig } from "../config/subtask-config.ts";
@@ -53,7 +53,16 @@ async function whyUnfit(world: World, config: SubtaskConfig, signal: AbortSignal
   if (!config.enableGtid || gtidSet === null) return "its checkpoint is a position in another server's binlog";
   const missing =
     source.flavor === "mariadb"
-      ? beyondBinlogState(gtids, (await source.query("SELECT @@GLOBAL.gtid_binlog_state", signal)).rows[0]?.[0] ?? "").join()
+      ? await unknownToMariadb(source, gtids, signal)
       : gtidSetSubtract(parseGtidSet(gtids, "mysql"), gtidSet).toString();
   return missing === "" ? null : `that server lacks ${missing}, which the target already has`;
+}
+
+/** A replica can also go on from the very transaction at which it was set up, which is all that it knows of an idle domain. */
+async function unknownToMariadb(source: Connection, gtids: string, signal: AbortSignal): Promise<string> {
+  const [state, applied] = (await source.query("SELECT @@GLOBAL.gtid_binlog_state, @@GLOBAL.gtid_slave_pos", signal)).rows[0] ?? [];
+  const last = new Set(applied?.split(","));
+  return beyondBinlogState(gtids, state ?? "")
+    .filter((gtid) => !last.has(gtid))
+    .join();
 }
