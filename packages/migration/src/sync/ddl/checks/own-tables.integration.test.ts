@@ -34,6 +34,11 @@ test.each([
     null,
   ],
   ["CREATE OR REPLACE TABLE t SELECT 1 a; RENAME TABLE IF EXISTS t TO u; ALTER TABLE IF EXISTS u ADD b INT; DROP DATABASE d", "DO 0", null],
+  [
+    "CREATE TABLE m (a INT) ENGINE MERGE UNION (p); CREATE TABLE p (a INT) ENGINE MyISAM; INSERT p VALUES (1); DROP TABLE t; DROP TABLE m, p; DROP DATABASE d",
+    "DO 0",
+    null,
+  ],
   ["RENAME TABLE t TO u; CREATE TABLE v SELECT 1 a; DROP TABLE IF EXISTS v; DROP DATABASE d", "DO 0", null],
 ])("after a copy, %s beside the user's own table (%s) gives the error %s", async (logged, rows, code) => {
   const copied = "CREATE TABLE t (id INT); INSERT t VALUES (1)";

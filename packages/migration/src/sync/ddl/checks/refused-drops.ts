@@ -1,5 +1,6 @@
 /** A table that is dropped in the target may hold more than the source has lost. */
 import { type QueryEvent, quoteTable, type ServerFlavor, type StatementOutline, statementTables } from "@skein/mysql";
+import { tableKind } from "../../../copy/core/row-rules.ts";
 import { listTables, sourceTable } from "../../../copy/source/source.ts";
 import { dmErrors } from "../../../errors.ts";
 import { hasRows } from "../../../live/servers.ts";
@@ -68,13 +69,16 @@ export async function refuseDropOfStrangers(
 }
 
 async function refuseIfFilled(
-  { target, beforeExecute }: DdlHandlerOptions,
+  { target, tables, beforeExecute }: DdlHandlerOptions,
   there: { readonly schema: string; readonly table: string },
   whose: string,
   event: QueryEvent,
   signal: AbortSignal,
 ): Promise<void> {
   if (!(await hasRows(target, sourceTable(there.schema, there.table), signal))) return;
+  // A MERGE table only shows the rows of its parts.
+  const definition = await tables.presentTargetDefinition(there.schema, there.table, signal);
+  if (definition !== null && tableKind(definition) === "merge") return;
   await beforeExecute();
   const problem = `it would drop or change ${tableName(there)}, which has rows that ${whose}`;
   const advice = "rename that table there and use `resume-task`, or do by hand what you need of the statement and use `binlog skip`";
