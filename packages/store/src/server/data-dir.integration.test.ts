@@ -84,6 +84,17 @@ describe("a folder that may lack its store's last writes", () => {
   });
 });
 
+test.each(["STORE", "RUNNING"])("a disk without room for %s is reported as in a running store, and frees the lock", async (name) => {
+  const path = await folder();
+  const writeFileAtomic: typeof world.disk.writeFileAtomic = async (file, data) => {
+    if (file.endsWith(name)) throw new Error("ENOSPC: no space left on device, write");
+    await world.disk.writeFileAtomic(file, data);
+  };
+  const full = { ...world, disk: { ...world.disk, writeFileAtomic } };
+  expect(await codeOf(openDataDir(full, { path, enableTtl: false, cacheBytes: 1024 * 1024 }))).toBe(72102);
+  expect(await codeOf(open(path))).toBe(0);
+});
+
 test("two processes cannot use one folder", async () => {
   const path = await folder();
   await using _first = await open(path);

@@ -17,6 +17,7 @@ import { findDamage, isOfStoreItself, patchFiles } from "../engine/check-files.t
 import { openClassicEngine } from "../engine/classic-engine.ts";
 import type { KeySpan } from "../engine/core/level-files.ts";
 import { storeErrors } from "../errors.ts";
+import { failureOf, raftstoreErrors } from "../raftstore/errors.ts";
 import { markRunning, type RunningMark } from "./running-mark.ts";
 import { giveUpSpareRoom } from "./spare-room.ts";
 
@@ -65,7 +66,7 @@ export async function openDataDir(
     damaged = await lookForDamage(world, path, engineFolder, options.repairDamage === true);
   } catch (error) {
     if (isCodedError(error)) throw error;
-    throw storeErrors.badDataDir([path, textOf(error)], error);
+    throw unusable(path, error);
   }
   const stored = await openClassicEngine({
     disk: world.disk,
@@ -73,7 +74,7 @@ export async function openDataDir(
     path: engineFolder,
     cacheBytes: options.cacheBytes,
   }).catch((error: unknown) => {
-    throw isLocked(error) ? storeErrors.dataDirLocked([path]) : storeErrors.badDataDir([path, textOf(error)], error);
+    throw isLocked(error) ? storeErrors.dataDirLocked([path]) : unusable(path, error);
   });
   const pages = new PageCache(options.pageCacheBytes ?? 0);
   // With equal sizes, all replicas of a busy region would flush at the same moment and leave no fast majority.
@@ -83,7 +84,7 @@ export async function openDataDir(
   const running = { folder: path, lastingFile: `${path}/${markerName}`, trustsCopy: options.trustsCopy === true };
   const { confirmCopy } = stack.use(
     await markRunning(world, running).catch((error: unknown) => {
-      throw storeErrors.badDataDir([path, textOf(error)], error);
+      throw unusable(path, error);
     }),
   );
   const owned = stack.move();
@@ -151,6 +152,12 @@ async function checkMarker(world: World, path: string, enableTtl: boolean): Prom
 export function explainDenied(path: string, error: unknown): unknown {
   const isDenied = isRecord(error) && ["EACCES", "EPERM", "EROFS"].includes(String(error["code"]));
   return isDenied ? storeErrors.badDataDir([path, textOf(error)], error) : error;
+}
+
+/** A full disk has the same code as in a running store. */
+function unusable(path: string, error: unknown): Error {
+  const failure = failureOf(error);
+  return raftstoreErrors.raftLogFailed.is(failure) ? failure : storeErrors.badDataDir([path, textOf(error)], error);
 }
 
 function isLocked(error: unknown): boolean {
