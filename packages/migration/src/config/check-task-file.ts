@@ -26,7 +26,11 @@ export function checkTaskFile(shape: TaskShape): void {
         `${nameLength} characters, and at most ${taskNameLengthMax} leave room in the names of the task's tables in the meta schema`,
       );
   });
-  const { mode, shardMode, strictOptimisticShardMode, ignoreCheckingItems, timezone } = taskKeys.read(shape, "");
+  const { mode, metaSchema, shardMode, strictOptimisticShardMode, ignoreCheckingItems, timezone } = taskKeys.read(shape, "");
+  at("meta-schema", () => {
+    const { length } = Array.from(metaSchema);
+    if (length > nameLengthMax) throw new RangeError(`${length} characters, and a database's name has at most ${nameLengthMax}`);
+  });
   at("ignore-checking-items", () => {
     for (const item of ignoreCheckingItems)
       if (!Object.hasOwn(checkingItems, item)) throw dmErrors.checkItemUnknown([item, checkingItemsText()]);
