@@ -94,7 +94,10 @@ describe("between versions and families, random histories are copied and replica
   });
   afterAll(() => stack.disposeAsync());
 
-  test.each(seeds({ fixed: 8, fresh: 2 }))("seed %i", async (seed) => {
+  const pairSeeds = seeds({ fixed: 8, fresh: 2 });
+  const stopped: string[] = [];
+
+  test.each(pairSeeds)("seed %i", async (seed) => {
     const random = seededRandom(seed, "pairs");
     const source = random.pick(servers);
     const target = random.pick(servers.filter((server) => server !== source));
@@ -119,8 +122,9 @@ describe("between versions and families, random histories are copied and replica
       warnings = await comparedWarnings(behind);
     } catch (error) {
       // The target refuses a statement, or would give rows other values.
-      if (isCodedError(error) && [10006, 36061].includes(error.code)) return;
-      throw error;
+      if (!isCodedError(error) || ![10006, 36061].includes(error.code)) throw error;
+      expect(stopped.push(error.message), stopped.join("\n")).toBeLessThanOrEqual(pairSeeds.length / 4);
+      return;
     }
     const unwarned = (await tablesOf(source)).filter(({ name }) => !warnings.some(({ detail }) => detail.includes(quoteTable("s", name))));
     for (const table of unwarned) expect(await rowsOf(target, table), table.name).toEqual(await rowsOf(source, table));
