@@ -59,8 +59,42 @@ test("it takes part in a transfer, and in forced leadership", () => {
   expect(survivor.role).toBe("leader");
 });
 
+function answers(raft: Raft, term = 1): boolean {
+  raft.step({ from: 2, to: 1, term, kind: "heartbeat", commit: 0, context: 1 });
+  raft.step({ from: 2, to: 1, term, kind: "append", prevIndex: 2, prevTerm: 1, entries: [], commit: 0 });
+  return settle(raft).some(({ kind }) => kind === "heartbeatAnswer" || kind === "appendAnswer");
+}
+
+/** The number of heartbeats until it answers. */
+function heartbeatsUntilAnswer(raft: Raft, { term = 1, ticksBetween = 2, countMax = 100 } = {}): number | null {
+  for (let count = 1; count <= countMax; count++) {
+    if (answers(raft, term)) return count;
+    for (let tick = 0; tick < ticksBetween; tick++) raft.tick();
+  }
+  return null;
+}
+
+test("it answers a leader that has lasted three election timeouts without it", () => {
+  expect(heartbeatsUntilAnswer(copied())).toBe(16);
+});
+
+test("time in which the leader stands still proves nothing, and neither does an earlier leader's", () => {
+  expect(heartbeatsUntilAnswer(copied(), { ticksBetween: 9 })).toBe(16);
+  const raft = copied();
+  expect([heartbeatsUntilAnswer(raft, { countMax: 10 }), heartbeatsUntilAnswer(raft, { term: 2 })]).toEqual([null, 16]);
+});
+
+test("it answers at once when all other voters have been without a leader", () => {
+  const raft = copied();
+  grants(raft, 2, 2);
+  expect(answers(raft)).toBe(false);
+  grants(raft, 3, 2);
+  expect(answers(raft, 2)).toBe(true);
+});
+
 test("the doubt ends with a heartbeat that commits an entry of the leader's term", () => {
   const raft = copied();
+  for (const from of [2, 3]) grants(raft, from, 2);
   const heartbeat = (commit: number) => {
     raft.step({ from: 2, to: 1, term: 2, kind: "heartbeat", commit, context: 1 });
     return raft.mayBeRolledBack;

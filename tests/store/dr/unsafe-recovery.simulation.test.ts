@@ -219,3 +219,19 @@ test("the placement driver forgets splits that only the failed stores had", asyn
   await check(setting, [], before);
   expect(driver.pd.cluster.regionCount).toBe(2);
 });
+
+test("a survivor on a copy of its folder makes no quorum beside a failed store, and serves after the recovery", async () => {
+  const setting = await twoRegions();
+  const { cluster } = setting;
+  const before = await versionsOn(cluster);
+  const copied = cluster.machines[2] as Machine;
+  cluster.crash(copied, "kill");
+  const failed = fail(setting, cluster.machines.slice(0, 1), "crash");
+  await cluster.boot(Object.assign(copied, { isCopy: true }));
+  await cluster.sim.pass(10_000);
+  expect(cluster.cover()).toBeNull();
+  const manifest = await setting.recover(failed);
+  expect(manifest.map(({ outcome }) => outcome)).toEqual(["may lose writes", "may lose writes"]);
+  await check(setting, [], before);
+  expect(copied.isCopy).toBe(false);
+});

@@ -49,6 +49,7 @@ function replicaOf(storeId: StoreId, report: pdpb.PeerReport): Replica | null {
     lastTerm: report.last_term,
     lastIndex: raft?.last_index ?? 0,
     commit: raft?.hard_state?.commit ?? 0,
+    mayBeRolledBack: report.may_be_rolled_back,
     isForcedLeader: report.is_force_leader,
     mergeSources: report.merge_sources.length === 0 ? noRegions : report.merge_sources,
     mergeTarget: target && { id: target.id, version: target.region_epoch?.version ?? 0, confVer: target.region_epoch?.conf_ver ?? 0 },

@@ -707,6 +707,8 @@ export type PeerReport = {
   readonly last_term: number;
   /** Regions that unapplied entries merge into this one. */
   readonly merge_sources: readonly number[];
+  /** It comes from a copy of its store's folder, and may lack entries that it has acknowledged. */
+  readonly may_be_rolled_back: boolean;
 };
 export const PeerReport = message<PeerReport>("pdpb.PeerReport", {
   raft_state: embed(1, raft_serverpb.RaftLocalState),
@@ -717,6 +719,7 @@ export const PeerReport = message<PeerReport>("pdpb.PeerReport", {
   // Fields from 7201 on are Skein extensions.
   last_term: u64(7201),
   merge_sources: many(u64(7202)),
+  may_be_rolled_back: bool(7203),
 });
 
 /** Peers of the region up to this id will never exist on the store again. */

@@ -83,7 +83,7 @@ export class Raft {
     this.#priority = options.priority ?? 0;
     this.#saidHardState = options.hardState;
     this.#silence = new Silence(options.isRestarted === true ? options.electionTicks : 0, options.promiseTicks ?? 0);
-    this.#doubt = options.mayBeRolledBack === true ? new Doubt() : null;
+    this.#doubt = options.mayBeRolledBack === true ? new Doubt(options) : null;
     this.#drawElectionTimeout();
   }
 
@@ -177,6 +177,7 @@ export class Raft {
   tick(): void {
     this.#electionElapsed++;
     this.#silence.tick();
+    if (this.#leader !== 0 && this.#electionElapsed <= this.#options.heartbeatTicks) this.#doubt?.tickLed(this.#term);
     if (this.#leadership !== null) this.#tickLeader(this.#leadership);
     else if (this.#electionElapsed >= this.#electionTimeout && this.#mayCampaign()) this.#campaign("preVote", false);
     else if (this.#soonTicks > 0) this.#tickSoon();
@@ -216,6 +217,11 @@ export class Raft {
     if (this.#role !== "follower" || this.#leader !== leader || this.#term !== term) return;
     this.#leader = 0;
     this.#silence.releasePromise();
+  }
+
+  /** Unsafe: takes its log for complete, since the voters that could tell are gone for good (SPEC R13). */
+  endDoubt(): void {
+    this.#doubt = null;
   }
 
   /** Stands for election now. */
@@ -378,6 +384,8 @@ export class Raft {
       this.#answerOldTerm(message);
       return;
     }
+    if ((message.kind === "append" || message.kind === "heartbeat") && this.#doubt?.allowsAnswerTo(this.#term, this.#membership) === false)
+      return this.#followLeader(message.from);
     switch (message.kind) {
       case "vote":
       case "preVote":
@@ -601,7 +609,7 @@ export class Raft {
 
   /** A transfer needs no doubt: its candidate has the leader's whole log or, if forced, needs the vote of every survivor. */
   #maySupport(candidate: LogEnd, isTransfer: boolean): boolean {
-    return isTransfer || this.#doubt?.allowsVoteFor(candidate, this.id, this.#membership) !== false;
+    return isTransfer || this.#doubt?.allowsVoteFor(candidate, this.#membership) !== false;
   }
 
   #answer(kind: "voteAnswer" | "preVoteAnswer", granted: boolean): MessageBody {

@@ -96,7 +96,16 @@ export function buildLayers(world: World, config: RaftStoreConfig, onLead: (peer
   });
   const copied = new CopiedReplicas(runtime, config.confirmCopy);
   const replicas: Replicas = new Replicas(runtime, centres, copied, { onGone: (peer) => logGc.forget(peer) });
-  const state = { runtime, replicas, centres, pd, transport, safePoint: new SafePoint(engine), readSnapshots: new ReadSnapshots(engine) };
+  const state = {
+    runtime,
+    replicas,
+    copied,
+    centres,
+    pd,
+    transport,
+    safePoint: new SafePoint(engine),
+    readSnapshots: new ReadSnapshots(engine),
+  };
 
   const outbox: Outbox = new Outbox(state, {
     onPosted: () => turn.runSoon(),
@@ -168,7 +177,7 @@ export function buildLayers(world: World, config: RaftStoreConfig, onLead: (peer
   const inbox = new Inbox(all);
   const drLag = new DrLag(all);
   const drExchange = new DrExchange({ ...all, inbox, drLag, drChecks: new DrChecks(all) });
-  return { ...all, inbox, drExchange, duties: new Duties({ ...all, copied }), pdActions: new PdActions(all), startup: new Startup(all) };
+  return { ...all, inbox, drExchange, duties: new Duties(all), pdActions: new PdActions(all), startup: new Startup(all) };
 
   function announceLeader(peer: Peer): void {
     onLead(peer);

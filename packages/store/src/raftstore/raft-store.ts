@@ -54,6 +54,7 @@ export class RaftStore implements RegionKv, AsyncDisposable {
     });
     await runtime.log.ready();
     await this.layers.drExchange.start();
+    await this.layers.copied.open(() => pd.allocId());
     await startup.load(this.#config.damagedSpans ?? []);
     const handlers: TransportHandlers = {
       onMessage: (envelope) => inbox.deliver(envelope),

@@ -22,7 +22,7 @@ export async function markRunning(
   const recorded = (await disk.stat(path)) === null ? null : new TextDecoder().decode(await disk.readFile(path, { limitBytes: 1024 }));
   let isInDoubt = recorded !== null && recorded !== own && !trustsCopy;
   if (isInDoubt)
-    log.warn("the data folder was copied from a running or crashed store; its replicas vote once they are known to be complete");
+    log.warn("the data folder was copied from a running or crashed store; its replicas count once they are known to be complete");
   else if (recorded !== own) await disk.writeFileAtomic(path, own);
   const confirmCopy = async (): Promise<void> => {
     await disk.writeFileAtomic(path, own);

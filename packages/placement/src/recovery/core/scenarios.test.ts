@@ -1,7 +1,7 @@
 /**
  * `plan failed=4,5 [after="force leader"] [tiflash=3]`, then one replica per line:
  *
- *   store region start-end version/confVer peers lastTerm/lastIndex [forced] [merges=region] [into=region/version/confVer]
+ *   store region start-end version/confVer peers lastTerm/lastIndex [forced] [copied] [merges=region] [into=region/version/confVer]
  *
  * Peers are store ids with an optional role (Learner, Incoming, Demoting). `store region retired` is a replica that was destroyed.
  */
@@ -37,6 +37,7 @@ function replicaOf(line: string): Replica {
     peers: peers
       .split(",")
       .map(([at, role = ""]) => ({ id: regionId * 10 + Number(at), storeId: Number(at), role: roles[role] ?? "voter", isWitness: false })),
+    mayBeRolledBack: rest.includes("copied"),
     isForcedLeader: rest.includes("forced"),
     mergeSources: numbers(option(rest, "merges")),
     mergeTarget: into[0] === undefined ? null : { id: into[0], version: into[1] ?? 0, confVer: into[2] ?? 0 },

@@ -11,6 +11,8 @@ export interface Replica extends KeyRange, RegionEpoch {
   readonly lastTerm: number;
   readonly lastIndex: number;
   readonly commit: number;
+  /** It may lack entries that it has acknowledged. */
+  readonly mayBeRolledBack: boolean;
   readonly isForcedLeader: boolean;
   /** Regions that unapplied entries of its log merge into it. */
   readonly mergeSources: readonly RegionId[];
@@ -75,13 +77,17 @@ export function surveyOf(reports: ReadonlyMap<StoreId, StoreReport>, isFailed: (
     for (const replica of group) if (!members.includes(replica)) outdated.push(replica);
     const [best] = members;
     if (best === undefined) continue;
+    // What a copied replica has forgotten may have been only on a lost voter.
+    const hasLostVoter = newest.peers.some((peer) => peer.role !== "learner" && isLost(id, peer));
+    const isLostOrDoubtful = (_id: RegionId, peer: Peer) =>
+      isLost(id, peer) || (hasLostVoter && members.some(({ storeId, mayBeRolledBack }) => mayBeRolledBack && storeId === peer.storeId));
     const region = {
       start: newest.start,
       end: newest.end,
       newest,
       best,
       members,
-      hasQuorum: canElect(newest, isLost) && members.some(isVoter),
+      hasQuorum: canElect(newest, isLostOrDoubtful) && members.some(isVoter),
     };
     regions.splice(positionOf(regions, region.start), 0, region);
     byId.set(id, region);

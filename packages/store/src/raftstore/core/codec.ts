@@ -458,6 +458,8 @@ export const bootstrapKey = new Uint8Array([1, 2]);
 export const folderAgeKey = new Uint8Array([1, 7]);
 /** The greatest safe point up to which any region here was collected. */
 export const safePointKey = new Uint8Array([1, 5]);
+/** See `copied-replicas.ts`. */
+export const copiedBelowKey = new Uint8Array([1, 17]);
 export const removedStoresKey = new Uint8Array([1, 16]);
 
 /** The key of a record that belongs to a region or a store. */

@@ -50,7 +50,7 @@ export class Startup {
       const { kind, region, peerId, snapshot } = state;
       if (kind === "tombstone") continue;
       const applyState = applyStateIn(engine, region.id) ?? initialApplyState;
-      const peer = replicas.add({ id: peerId, region, phase: phaseAtStart(state), applyState, isRestarted: true });
+      const peer = replicas.add({ id: peerId, region, phase: phaseAtStart(state), applyState, isRestarted: true }, { isLoaded: true });
       if (kind !== "applying") continue;
       assert(snapshot !== null, "an applying region names its snapshot");
       installs.set(peer, { ...snapshot, region });

@@ -4,6 +4,7 @@ import { nextDemotionStep } from "../core/demotion.ts";
 import { peerById } from "../core/region.ts";
 import type { Lifecycle } from "../data/lifecycle.ts";
 import type { Orders } from "../orders/orders.ts";
+import type { CopiedReplicas } from "../state/copied-replicas.ts";
 import type { Peer } from "../state/peer.ts";
 import type { Replicas } from "../state/replicas.ts";
 import type { Runtime } from "../state/runtime.ts";
@@ -14,6 +15,7 @@ import { awaitReplicas } from "./await-replicas.ts";
 interface Uses {
   readonly runtime: Runtime;
   readonly replicas: Replicas;
+  readonly copied: CopiedReplicas;
   readonly turn: Turn;
   readonly sleep: Sleep;
   readonly lifecycle: Lifecycle;
@@ -47,6 +49,7 @@ export class ForcedLeaders {
   async enter({ enter_force_leaders: regionIds, lost_peers: lostPeers }: pdpb.ForceLeader): Promise<void> {
     const { runtime, replicas, turn, sleep } = this.#uses;
     for (const id of lostPeers) this.#lostPeers.add(id);
+    this.#endDoubts();
     const peers = regionIds.flatMap((id) => replicas.peers.get(id) ?? []).filter((peer) => peer.hasData);
     for (const peer of peers) {
       sleep.wake(peer);
@@ -83,6 +86,15 @@ export class ForcedLeaders {
     }
     this.#forced.clear();
     this.#lostPeers.clear();
+  }
+
+  /** A copied replica would wait for failed voters for ever. Its report has made the recovery list what that may cost. */
+  #endDoubts(): void {
+    for (const peer of this.#uses.copied.unconfirmed) {
+      if (!peer.region.peers.some(({ id, role }) => role !== "learner" && this.#isFailed(peer, id))) continue;
+      peer.raft.endDoubt();
+      peer.raft.standSoon(2);
+    }
   }
 
   /** True when nothing is left to propose. */

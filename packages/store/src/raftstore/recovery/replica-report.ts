@@ -23,6 +23,9 @@ export async function replicaReport(runtime: Runtime, { peers }: Replicas): Prom
       const { kind, region, peerId } = decodeRegionState(value);
       if (kind === "tombstone") retired.push({ region_id: region.id, peer_id: peerId });
     }
+  // Such a replica may have had data, so it votes for nobody.
+  for (const { regionId, id, isInitialized, raft } of peers.values())
+    if (!isInitialized && raft.mayBeRolledBack) retired.push({ region_id: regionId, peer_id: id });
   const reports = [...peers.values()].filter((peer) => peer.isInitialized).map(peerReport);
   const count = Math.ceil(Math.max(1, reports.length, retired.length) / peersPerPart);
   return Array.from({ length: count }, (_, part) => {
@@ -47,5 +50,6 @@ function peerReport(peer: Peer): Input<pdpb.PeerReport> {
     applied_index: peer.applied,
     last_term: raft.lastTerm,
     merge_sources: mergeSources,
+    may_be_rolled_back: raft.mayBeRolledBack,
   };
 }

@@ -2,6 +2,7 @@
 import { expect, test } from "vitest";
 import type { Region } from "../core/region.ts";
 import type { RaftStore } from "../raft-store.ts";
+import type { Peer } from "../state/peer.ts";
 import { backUp, restore } from "../testing/backup.ts";
 import { type Machine, rowOf, StoreCluster } from "../testing/cluster.ts";
 
@@ -62,13 +63,95 @@ test.each([false, true])("R13: a known copy elects nobody without the store that
     await cluster.sim.complete(restore(cluster, old, backup));
     old.isCopy = true;
     // As over TCP, what was sent to its former process does not reach it.
-    await cluster.sim.complete(cluster.sim.world(witness.name).clock.sleep(10));
+    await cluster.sim.pass(10);
     for (const machine of [old, third]) await cluster.boot(machine);
-    await cluster.sim.complete(cluster.sim.world(old.name).clock.sleep(30_000));
+    await cluster.sim.pass(30_000);
     expect([cluster.leader(id)?.store.storeId, old.isCopy]).toEqual([undefined, true]);
     await cluster.boot(witness);
     await cluster.until("all have the write", () => cluster.up.every(({ store }) => store.engine.get("default", bytes("kept")) !== null));
     await cluster.until("the copy is confirmed", () => old.isCopy === false);
+  }
+});
+
+test("R13: a known copy does not sustain a deposed leader", async () => {
+  for (let seed = 1; seed <= 6; seed++) {
+    const cluster = new StoreCluster({ seed, stores: 3, options: { hibernate: seed % 2 === 0 } });
+    await cluster.start(3);
+    const { id } = cluster.pd.firstRegion as Region;
+    await putKey(cluster, id, "a");
+    const deposed = cluster.machines.find(({ store }) => store === cluster.leader(id)?.store) as Machine;
+    const [old, witness] = cluster.machines.filter((machine) => machine !== deposed) as [Machine, Machine];
+    const leader = deposed.store?.peers.get(id) as Peer;
+    await cluster.until("all are at rest", () => leader.raft.isQuiet);
+    cluster.crash(old, "kill");
+    const backup = await cluster.sim.complete(backUp(cluster, old));
+    await cluster.boot(old);
+    // Its clock all but stands still, so it does not notice.
+    cluster.sim.drift(deposed.name, 0.01);
+    for (const { storeId } of [old, witness]) cluster.messages.cut(deposed.storeId, storeId);
+    await cluster.until("another leads", () => cluster.leader(id)?.peer !== leader);
+    await putKey(cluster, id, "kept");
+    for (const machine of [old, witness]) cluster.crash(machine, "kill");
+    await cluster.sim.complete(restore(cluster, old, backup));
+    await cluster.sim.pass(10);
+    expect(leader.isLeader).toBe(true);
+    cluster.messages.heal();
+    cluster.sim.drift(deposed.name, 1);
+    await cluster.boot(Object.assign(old, { isCopy: true }));
+    await cluster.sim.pass(30_000);
+    expect([cluster.leader(id)?.store.storeId, old.isCopy]).toEqual([undefined, true]);
+    await cluster.boot(witness);
+    await cluster.until("all have the write", () => cluster.up.every(({ store }) => store.engine.get("default", bytes("kept")) !== null));
+  }
+});
+
+test("R13: a known copy does not vote for a replica that it got later, even after another restart", async () => {
+  for (let seed = 1; seed <= 4; seed++) {
+    const cluster = new StoreCluster({ seed, stores: 3, options: { hibernate: seed % 2 === 0 } });
+    await cluster.start(2);
+    const { id } = cluster.pd.firstRegion as Region;
+    await putKey(cluster, id, "a");
+    const [old, witness] = [cluster.machines[2], cluster.machines.find(({ store }) => store === cluster.leader(id)?.store)] as [
+      Machine,
+      Machine,
+    ];
+    const behind = cluster.machines.find((machine) => machine !== old && machine !== witness) as Machine;
+    cluster.crash(old, "kill");
+    const backup = await cluster.sim.complete(backUp(cluster, old));
+    await cluster.boot(old);
+    const added = { kind: "addVoter", peerId: cluster.pd.nextId(), storeId: old.storeId } as const;
+    await cluster.sim.complete((witness.store as RaftStore).changePeers(id, [added]));
+    await cluster.until("all know the members", () => cluster.peersOf(id).filter(({ region }) => region.peers.length === 3).length === 3);
+    cluster.crash(behind, "kill");
+    await putKey(cluster, id, "kept");
+    for (const machine of [old, witness]) cluster.crash(machine, "kill");
+    await cluster.sim.complete(restore(cluster, old, backup));
+    await cluster.sim.pass(10);
+    await cluster.boot(Object.assign(old, { isCopy: true }));
+    await cluster.until("the copy is confirmed", () => old.isCopy === false);
+    cluster.crash(old, "power");
+    for (const machine of [old, behind]) await cluster.boot(machine);
+    await cluster.sim.pass(30_000);
+    expect(cluster.leader(id)?.store.storeId).toBeUndefined();
+    await cluster.boot(witness);
+    await cluster.until("all have the write", () => cluster.up.every(({ store }) => store.engine.get("default", bytes("kept")) !== null));
+  }
+});
+
+test("R13: a complete copy rejoins a region whose leader has gone on without it", async () => {
+  for (let seed = 1; seed <= 6; seed++) {
+    const cluster = new StoreCluster({ seed, stores: 3, options: { hibernate: seed % 2 === 0 } });
+    await cluster.start(3);
+    const { id } = cluster.pd.firstRegion as Region;
+    await putKey(cluster, id, "a");
+    const leader = cluster.leader(id)?.peer as Peer;
+    await cluster.until("all are at rest", () => leader.raft.isQuiet);
+    const { term } = leader.raft;
+    const moved = cluster.machines.find(({ store }) => store !== cluster.leader(id)?.store) as Machine;
+    cluster.crash(moved, "kill");
+    await cluster.boot(Object.assign(moved, { isCopy: true }));
+    await cluster.until("the copy is confirmed", () => moved.isCopy === false, 10_000);
+    expect([leader.isLeader, leader.raft.term]).toEqual([true, term]);
   }
 });
 

@@ -1,4 +1,6 @@
-/** The replicas in a folder that was copied from a running or crashed store, until leaders have confirmed them all (SPEC S13). */
+/** The replicas that may lack acknowledged writes, since the folder was copied from a running or crashed store (SPEC S13). */
+import { Decoder, Encoder } from "../../raftlog/core/encoder.ts";
+import { copiedBelowKey } from "../core/codec.ts";
 import type { Peer } from "./peer.ts";
 import type { Runtime } from "./runtime.ts";
 
@@ -6,6 +8,8 @@ export class CopiedReplicas {
   readonly #unconfirmed = new Set<Peer>();
   readonly #runtime: Runtime;
   #confirm: (() => Promise<void>) | undefined;
+  /** Peers with lower ids existed before the store last started on such a copy. It may have had them, though the copy does not. */
+  #idsBelow = 0;
 
   /** `confirm` is given only for such a folder. */
   constructor(runtime: Runtime, confirm: (() => Promise<void>) | undefined) {
@@ -13,32 +17,47 @@ export class CopiedReplicas {
     this.#confirm = confirm;
   }
 
-  /** Also true of a replica that is created now: the store may have had it, with writes, after the copy was made. */
-  get mayBeRolledBack(): boolean {
-    return this.#confirm !== undefined;
+  /** Before any replica is added. */
+  async open(allocId: () => Promise<number>): Promise<void> {
+    const { engine, options } = this.#runtime;
+    const saved = engine.get("local", copiedBelowKey);
+    const before = saved === null ? 0 : new Decoder(saved).varint();
+    this.#idsBelow = this.#confirm !== undefined ? await allocId() : options.acceptsOlderData ? 0 : before;
+    if (this.#idsBelow === before) return;
+    const value = new Encoder(8).varint(this.#idsBelow).take();
+    await engine.write([{ kind: "put", family: "local", key: copiedBelowKey, value }], { sync: true });
+  }
+
+  /** `isLoaded`: from the folder. Any other replica starts afresh. */
+  mayBeRolledBack(peerId: number, isLoaded: boolean): boolean {
+    return isLoaded ? this.#confirm !== undefined : peerId < this.#idsBelow;
   }
 
   add(peer: Peer): void {
-    if (this.mayBeRolledBack && peer.isInitialized) this.#unconfirmed.add(peer);
+    if (peer.raft.mayBeRolledBack) this.#unconfirmed.add(peer);
+  }
+
+  get unconfirmed(): ReadonlySet<Peer> {
+    return this.#unconfirmed;
   }
 
   tick(): void {
-    if (this.#confirm === undefined) return;
     const { world, tick, options } = this.#runtime;
     for (const peer of this.#unconfirmed) {
       // An entry that is not applied yet may be a split.
       if (peer.isDestroyed || (!peer.raft.mayBeRolledBack && peer.applied >= peer.raft.committed)) this.#unconfirmed.delete(peer);
     }
-    if (this.#unconfirmed.size === 0) {
+    if (this.#confirm !== undefined && !this.#unconfirmed.values().some(({ isInitialized }) => isInitialized)) {
       this.#runtime.background(this.#confirm());
       this.#confirm = undefined;
-    } else if (tick % (3 * options.electionTicks) === 0) {
-      const regions = [...this.#unconfirmed].filter(({ raft }) => raft.leader === 0).length;
-      if (regions > 0) world.log.warn(waitingNotice, { regions });
     }
+    if (tick % (3 * options.electionTicks) !== 0) return;
+    const regions = [...this.#unconfirmed].filter(({ raft }) => raft.leader === 0).length;
+    if (regions > 0) world.log.warn(waitingNotice, { regions });
   }
 }
 
 const waitingNotice =
   "regions have no leader, and wait for all their stores: this data folder is a copy that may lack acknowledged writes. " +
-  "Start the other stores. If the copy was made after this store last ran, or they are lost, start it once with storage.accept-older-data = true";
+  "Start the other stores. If they are lost, run `pd-ctl unsafe remove-failed-stores`. " +
+  "If the copy was made after this store last ran, start it once with storage.accept-older-data = true";

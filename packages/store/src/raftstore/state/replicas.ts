@@ -93,7 +93,7 @@ export class Replicas {
     return tick < options.electionTicks && this.loggedAtStart.has(regionId);
   }
 
-  add(origin: PeerOrigin): Peer {
+  add(origin: PeerOrigin, { isLoaded = false } = {}): Peer {
     const { log: logs, options, world } = this.#runtime;
     const { region } = origin;
     const { truncated, applied } = origin.applyState;
@@ -105,7 +105,7 @@ export class Replicas {
       log,
       options,
       draw: (limit) => world.random.below(limit),
-      mayBeRolledBack: this.#copied.mayBeRolledBack,
+      mayBeRolledBack: this.#copied.mayBeRolledBack(origin.id, isLoaded),
       silentStores: this.silentStores,
       commitGroups: this.#commitGroups,
     });

@@ -89,6 +89,7 @@ export class Sleep {
     if (
       peer.isLeader ||
       raft.leader === 0 ||
+      raft.mayBeRolledBack ||
       raft.committed !== raft.lastIndex ||
       peer.applied !== raft.committed ||
       peer.phase.kind !== "normal"
