@@ -1,6 +1,6 @@
-import { chmod, cp, mkdir, mkdtemp, readdir, rename, rm, writeFile } from "node:fs/promises";
+import { chmod, cp, link, mkdir, mkdtemp, readdir, rename, rm, utimes, writeFile } from "node:fs/promises";
 import { tmpdir } from "node:os";
-import { join } from "node:path";
+import { dirname, join } from "node:path";
 import { nodeWorld } from "@skein/base";
 import { afterEach, describe, expect, test } from "vitest";
 import { storeErrors } from "../errors.ts";
@@ -58,6 +58,34 @@ describe("a folder that may lack its store's last writes", () => {
       await opened.confirmCopy?.();
     }
     expect(await isInDoubt(copy)).toBe(false);
+  });
+
+  test("is one whose log was replaced with its old times, unless that was before the store's last start", async () => {
+    const path = await folder();
+    const segment = join(path, "raft", "log", "1.rlog");
+    const crash = async () => {
+      {
+        await using _running = await open(path);
+        await link(join(path, "RUNNING"), join(path, "left"));
+      }
+      await rename(join(path, "left"), join(path, "RUNNING"));
+    };
+    const restoreLog = async () => {
+      await mkdir(dirname(segment), { recursive: true });
+      await rm(segment, { force: true });
+      await writeFile(segment, "");
+      await utimes(segment, 1, 1);
+    };
+    await isInDoubt(path);
+    await restoreLog();
+    await crash();
+    expect(await isInDoubt(path)).toBe(false);
+    await crash();
+    await utimes(join(path, "RUNNING"), 2, 2);
+    await restoreLog();
+    expect(await isInDoubt(path)).toBe(true);
+    await writeFile(segment, "the store has written since");
+    expect(await isInDoubt(path)).toBe(true);
   });
 
   test("is accepted for good once the operator trusts it", async () => {

@@ -58,6 +58,7 @@ export async function openDataDir(
 ): Promise<DataDir> {
   const { path, enableTtl } = options;
   const engineFolder = `${path}/db`;
+  const raftFolder = `${path}/raft`;
   let damaged: readonly KeySpan[];
   try {
     await world.disk.makeFolder(path);
@@ -81,7 +82,12 @@ export async function openDataDir(
   const layerBytes = Math.round(defaultLimits.layerBytes * (0.75 + world.random.float() / 2));
   await using stack = new AsyncDisposableStack();
   const engine = stack.use(await BufferedEngine.open(new CachedEngine(stored, pages), { ...defaultLimits, layerBytes }));
-  const running = { folder: path, lastingFile: `${path}/${markerName}`, trustsCopy: options.trustsCopy === true };
+  const running = {
+    folder: path,
+    lastingFile: `${path}/${markerName}`,
+    logFolder: `${raftFolder}/log`,
+    trustsCopy: options.trustsCopy === true,
+  };
   const { confirmCopy } = stack.use(
     await markRunning(world, running).catch((error: unknown) => {
       throw unusable(path, error);
@@ -92,7 +98,7 @@ export async function openDataDir(
     engine,
     pages,
     engineFolder,
-    raftFolder: `${path}/raft`,
+    raftFolder,
     damaged,
     damageIsDealtWith: () => world.disk.remove(`${path}/${damagedName}`),
     confirmCopy,

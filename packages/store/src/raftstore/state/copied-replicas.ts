@@ -52,12 +52,14 @@ export class CopiedReplicas {
       this.#confirm = undefined;
     }
     if (tick % (3 * options.electionTicks) !== 0) return;
-    const regions = [...this.#unconfirmed].filter(({ raft }) => raft.leader === 0).length;
-    if (regions > 0) world.log.warn(waitingNotice, { regions });
+    const waiting = [...this.#unconfirmed].filter(({ raft }) => raft.leader === 0);
+    const stores = [...new Set(waiting.flatMap(({ region }) => region.peers.map(({ storeId }) => storeId)))].sort((a, b) => a - b);
+    if (waiting.length > 0)
+      world.log.warn(waitingNotice, { regions: waiting.length, firstRegion: waiting[0]?.regionId, stores: stores.join() });
   }
 }
 
 const waitingNotice =
   "regions have no leader, and wait for all their stores: this data folder is a copy that may lack acknowledged writes. " +
-  "Start the other stores. If they are lost, run `pd-ctl unsafe remove-failed-stores`. " +
-  "If the copy was made after this store last ran, start it once with storage.accept-older-data = true";
+  "Start the other stores. If they are lost, `pd-ctl unsafe remove-failed-stores` shows what may be lost with them. " +
+  "storage.accept-older-data = true also ends the wait, but loses whatever this store acknowledged after the copy was made";
