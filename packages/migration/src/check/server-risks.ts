@@ -7,7 +7,7 @@ import { selectionOf } from "../filter/core/table-selection.ts";
 import { galeraNode } from "../galera.ts";
 import { readServerDefaults, type ServerDefaults } from "../sync/ddl/server-defaults.ts";
 import { collationRisks, collationsOf } from "./core/collation-risks.ts";
-import { storageRisks } from "./core/storage-risks.ts";
+import { storageRisks, storageWarnings } from "./core/storage-risks.ts";
 import { omittedObjects } from "./omitted-objects.ts";
 import { knownCollations, type RoutedSchema } from "./schema-defaults.ts";
 import type { Source } from "./source-facts.ts";
@@ -39,6 +39,11 @@ export async function serverRisks(
   const dialect = dialectOf(target);
   const flavors = sources.map(({ connection }) => connection.flavor);
   risks.push(...collationRisks(collations, flavors, dialect, await knownCollations(target, signal)));
+  const isCreated = new Set<TableDefinition | null>(created);
+  const tables = sources.flatMap((source) => source.tables).filter(({ definition }) => isCreated.has(definition));
+  risks.push(
+    ...storageWarnings(tables.map(({ schema, table, storageNotes = [] }) => ({ name: quoteTable(schema, table), notes: storageNotes }))),
+  );
   // Within a family, a table is created by its own text.
   return flavors.every((flavor) => flavor === dialect) ? risks : [...risks, ...storageRisks(created, dialect)];
 }

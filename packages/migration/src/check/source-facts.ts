@@ -22,6 +22,7 @@ import { mayRead } from "../live/servers.ts";
 import { tableText } from "../target/core/shown-table.ts";
 import { showCreateTable } from "../target/show-create.ts";
 import { type Grants, parseGrants } from "./core/grants.ts";
+import { unmigratedStorage } from "./core/storage-risks.ts";
 
 const structuresAtOnce = 32;
 const tableNamesSql =
@@ -45,6 +46,8 @@ export interface SourceTable {
   readonly definition: TableDefinition | null;
   readonly problem: string;
   readonly isView?: boolean;
+  /** See `unmigratedStorage`. */
+  readonly storageNotes?: readonly string[];
 }
 
 export async function open(world: World, config: DbConfig, scope: "upstream" | "downstream", signal: AbortSignal): Promise<Connection> {
@@ -211,7 +214,7 @@ async function readTable(connection: Connection, schema: string, table: string, 
     const text = tableText(await showCreateTable(connection, quoteTable(schema, table), signal));
     if (text === null) return { schema, table, definition: null, problem: "it is a view", isView: true };
     const definition = parseCreateTable(text, { schema, flavor: connection.flavor });
-    return { schema, table, definition, problem: "" };
+    return { schema, table, definition, problem: "", storageNotes: unmigratedStorage(text) };
   } catch (error) {
     signal.throwIfAborted();
     if (error instanceof MysqlServerError || isCodedError(error)) return { schema, table, definition: null, problem: causeText(error) };

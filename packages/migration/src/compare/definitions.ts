@@ -12,6 +12,7 @@ import {
   renameInText,
   type TableDefinition,
 } from "@skein/mysql";
+import { unmigratedStorage } from "../check/core/storage-risks.ts";
 import type { ExactDefaults } from "../copy/core/create-text.ts";
 import { readExactDefaults } from "../copy/source/exact-defaults.ts";
 import { dmErrors } from "../errors.ts";
@@ -49,6 +50,8 @@ export interface ComparedDefinition {
   readonly warning: CodedError | null;
   /** What the definitions leave open. */
   readonly doubts: readonly CodedError[];
+  /** How the table is stored differently by design. */
+  readonly storageNotes: readonly string[];
 }
 
 /** How the source's tables and collations are called in the target. */
@@ -68,7 +71,12 @@ export async function compareDefinition(
   const route = router.route(schema, name);
   const other = await showTable(target, { schema: route.schema, name: route.table }, signal);
   if (other === null)
-    return { there: null, warning: differs([`${quoteTable(route.schema, route.table)} is missing or unreadable`]), doubts: [] };
+    return {
+      there: null,
+      warning: differs([`${quoteTable(route.schema, route.table)} is missing or unreadable`]),
+      doubts: [],
+      storageNotes: [],
+    };
   const there = withoutExtracted(other.definition, route);
   // The old side may have several that MySQL replaces by the same one.
   const formerCollations = former?.filter((collation) => other.text.includes(collation));
@@ -90,7 +98,9 @@ export async function compareDefinition(
   if (differences.length === 0 && own.flavor === target.flavor && !target.isTiDB)
     differences.push(...keyOrderDifferences(own.text, other.text));
   const doubts = own.flavor === "mysql" && own.keyCollations === null ? keyCollationDoubts(own.definition, other.keyCollations) : [];
-  return { there, warning: differences.length === 0 ? null : differs(differences), doubts };
+  const alike = unmigratedStorage(other.text);
+  const storageNotes = unmigratedStorage(own.text).filter((note) => !alike.includes(note));
+  return { there, warning: differences.length === 0 ? null : differs(differences), doubts, storageNotes };
 }
 
 function withRoutedSequences({ flavor, text, definition }: Shown, router: Router): TableDefinition {

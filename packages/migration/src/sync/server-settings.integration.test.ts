@@ -20,12 +20,12 @@ test.each(["to MySQL", "to MariaDB"])("tables that InnoDB takes only outside its
   await check(source, target, { copied: tables("a"), logged: tables("b") });
 });
 
-test("tables and partitions with folders of their own get the target's", async () => {
+test("tables and partitions with folders of their own get the target's, with a warning", async () => {
   await using folder = await mkdtempDisposable(`${tmpdir()}/skein-folder-`);
   const there = `DATA DIRECTORY '${folder.path}'`;
   const logged = `CREATE TABLE t (id INT PRIMARY KEY) ${there}, ENGINE InnoDB; CREATE TABLE u LIKE t; INSERT INTO t VALUES (1);
     ALTER TABLE u PARTITION BY KEY (id) (PARTITION p ${there}, PARTITION q); INSERT INTO u VALUES (2)`;
-  expect(await warningsOf(await prepare(mariadb, other, { copied: "DO 0", logged }))).toEqual([]);
+  expect(await warningsOf(await prepare(mariadb, other, { copied: "DO 0", logged }))).toMatchObject([{ code: 26146 }]);
   expect(await other.sql("SELECT id FROM d.t UNION ALL SELECT id FROM d.u")).toEqual([{ id: "1" }, { id: "2" }]);
   await mariadb.sql("DROP DATABASE d");
 });

@@ -79,6 +79,8 @@ export class DefinitionGuard {
   readonly #rowWarnings: RowWarnings;
   /** All by `keyOf`. Each mark is a new object, which tells a comparison that it is out of date. */
   readonly #marked = new Map<string, PlaceName>();
+  /** The marks of the first listing. The prechecks have seen those tables. */
+  readonly #firstMarks = new WeakSet<PlaceName>();
   readonly #warned = new Map<string, { readonly place: PlaceName; readonly warnings: readonly CodedError[] }>();
   readonly #known = new Map<string, PlaceName>();
   /** Those that the target can hold. */
@@ -268,10 +270,16 @@ export class DefinitionGuard {
       const shown = replication.tables.isWanted(place.schema, place.name) ? found : null;
       if (this.#marked.get(key) !== mark) continue;
       const isLeft = shown === null && !isHidden && (await this.#isLeftOver(replication, place, target, signal));
-      const { warnings, there } = shown === null ? { warnings: [], there: null } : await findingsOf(migration, replication, shown, signal);
+      const {
+        warnings,
+        there,
+        storageNotes = [],
+      }: Findings = shown === null ? { warnings: [], there: null } : await findingsOf(migration, replication, shown, signal);
       if (isLeft) warnings.push(dmErrors.definitionDiffers([quoteTable(place.schema, place.name), [leftOver]]));
       if (this.#marked.get(key) !== mark) continue;
       this.#marked.delete(key);
+      for (const note of mark === undefined || this.#firstMarks.has(mark) ? [] : storageNotes)
+        this.warn(note, () => dmErrors.storageDiffers([quoteTable(place.schema, place.name), note]));
       if (isHidden && replication.tracked(place.schema, place.name) !== null)
         this.warn(`hidden ${key}`, () => dmErrors.hiddenTable([quoteTable(place.schema, place.name)]));
       else this.#rowWarnings.withdraw(`hidden ${key}`);
@@ -321,7 +329,7 @@ export class DefinitionGuard {
       const isNew = !this.#isListed || !this.#known.has(keyOf(schema, table));
       if (!isNew || !tables.isWanted(schema, table)) continue;
       if (kind === "sequence" && takesSequences(target)) this.#sequences.set(keyOf(schema, table), { schema, name: table });
-      else this.mark([{ schema, name: table }]);
+      else this.#markListed({ schema, name: table });
     }
     this.#isListed = true;
     this.#isListDue = false;
@@ -350,6 +358,13 @@ export class DefinitionGuard {
     return { read, schemas, hasCascades, source: { flavor, serverVersion, isTiDB }, end: await currentPosition(source, signal) };
   }
 
+  #markListed(place: PlaceName): void {
+    const key = keyOf(place.schema, place.name);
+    const isFirst = !this.#isListed && !this.#marked.has(key);
+    this.mark([place]);
+    if (isFirst) this.#firstMarks.add(this.#marked.get(key) as PlaceName);
+  }
+
   /** Servers print the default of a TIMESTAMP in the session's zone. */
   #connect(server: keyof Endpoints, signal: AbortSignal): Promise<Connection> {
     return openConnection(this.#world, this.#endpoints[server], { mode: "bytes", signal, session: { time_zone: "+00:00" } });
@@ -368,17 +383,18 @@ export class DefinitionGuard {
   }
 }
 
-async function findingsOf(
-  migration: Migration,
-  { tracked, ...names }: Replication,
-  own: Shown,
-  signal: AbortSignal,
-): Promise<{ readonly warnings: CodedError[]; readonly there: TableDefinition | null }> {
+interface Findings {
+  readonly warnings: CodedError[];
+  readonly there: TableDefinition | null;
+  readonly storageNotes?: readonly string[];
+}
+
+async function findingsOf(migration: Migration, { tracked, ...names }: Replication, own: Shown, signal: AbortSignal): Promise<Findings> {
   const { target } = migration;
   const { schema, name } = own.definition;
   if (tableKind(own.definition) === "sequence" && !takesSequences(target))
     return { warnings: [dmErrors.sequenceOmitted([quoteTable(schema, name)])], there: null };
-  const { there, warning } = await compareDefinition(own, target, names, signal);
+  const { there, warning, storageNotes } = await compareDefinition(own, target, names, signal);
   const warnings = warning === null ? [] : [warning];
   const misread = misreadColumns(tracked(schema, name) ?? own.definition, own.definition, own.flavor);
   if (misread.length > 0) warnings.push(dmErrors.outdatedStructure([quoteTable(schema, name), misread.join(", ")]));
@@ -386,5 +402,5 @@ async function findingsOf(
     if (value === "") warnings.push(dmErrors.emptyExtract([quoteTable(schema, name), column]));
   if (there === null) return { warnings, there };
   warnings.push(...(await tableRisks(own.definition, there, migration, signal)), ...memberRisks(own.definition, there));
-  return { warnings, there };
+  return { warnings, there, storageNotes };
 }

@@ -1,6 +1,8 @@
-import { test } from "vitest";
-import { check } from "../testing/history.ts";
+import { expect, test } from "vitest";
+import { checkTask } from "../../check/check-task.ts";
+import { check, prepare, warningsOf } from "../testing/history.ts";
 import { useLeanServers } from "../testing/lean-servers.ts";
+import { world } from "../testing/running-unit.ts";
 
 const servers = useLeanServers("mariadb", "other");
 
@@ -22,4 +24,20 @@ test("times in the format of MariaDB before 10.1 arrive with any number of digit
     copied: `SET GLOBAL mysql56_temporal_format = OFF; ${tables.join("")}`,
     logged: `SET sql_mode = '', time_zone = '+00:00'; ${changes.join("")}`,
   });
+});
+
+test("the status names a table that is created in that format later, and leaves copied ones to the prechecks", async () => {
+  const copied = "SET GLOBAL mysql56_temporal_format = OFF; CREATE TABLE early (t TIME)";
+  const warningsAfter = async (logged: string) => warningsOf(await prepare(servers.mariadb, servers.other, { copied, logged }));
+  expect(await warningsAfter("INSERT early VALUES (1)")).toEqual([]);
+  expect(await warningsAfter("CREATE TABLE late (t TIME)")).toMatchObject([
+    { code: 26146, detail: expect.stringContaining("`d`.`late` differently: times in the format of MariaDB 5.3") },
+  ]);
+});
+
+test("the prechecks name the tables in that format", async () => {
+  const logged = "SET GLOBAL mysql56_temporal_format = OFF; CREATE TABLE a (t TIME); CREATE TABLE b (t TIME)";
+  const config = await prepare(servers.mariadb, servers.other, { copied: "DO 0", logged });
+  const { text } = await checkTask(world, [{ ...config, mode: "all", name: "fresh" }]);
+  expect(text).toMatch(/26146.*`d`.`a` and 1 more differently: times in the format/);
 });

@@ -4,7 +4,7 @@ import { bytesOf, textOf } from "./meta-tables.ts";
 const binaryDefault = /^( {2}`(?:[^`]|``)+` (?:var)?binary\(\d+\)[^'\n]* DEFAULT )'((?:[^'\\]|''|\\.)*)'/gm;
 const unescaped: Readonly<Record<string, string>> = { 0: "\0", n: "\n", r: "\r", Z: "\x1a" };
 
-const stringOrName = /(?:\b_(\w+) ?)?'((?:[^'\\]|''|\\.)*)'|`[^`]*`/gs;
+export const stringOrName = /(?:\b_(\w+) ?)?'((?:[^'\\]|''|\\.)*)'|`[^`]*`/gs;
 const nonAscii = /[\x80-\xff]/;
 
 /** Decodes the result of SHOW CREATE TABLE. MariaDB prints binary defaults as raw bytes, which need not be UTF-8. */
