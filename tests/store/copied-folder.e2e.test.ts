@@ -42,7 +42,7 @@ test("it waits for the store that has its last writes, instead of going on witho
   await logs("regions have no leader, and wait for all their stores");
 
   await witness.start();
-  await logs("all replicas in the copied data folder are complete");
+  await logs("each replica found in the copied data folder has been confirmed or discarded");
   await witness.kill("SIGKILL");
   for (const number of [0, 1, 2]) expect(Buffer.from((await raw.get(key(number))) ?? "")).toEqual(key(number));
 });

@@ -35,7 +35,7 @@ export async function markRunning({ disk, log }: Pick<World, "disk" | "log">, op
   const confirmCopy = async (): Promise<void> => {
     await disk.writeFileAtomic(path, own);
     isInDoubt = false;
-    log.info("all replicas in the copied data folder are complete");
+    log.info("each replica found in the copied data folder has been confirmed or discarded");
   };
   return {
     confirmCopy: isInDoubt ? confirmCopy : undefined,

@@ -53,13 +53,12 @@ export class CopiedReplicas {
     }
     if (tick % (3 * options.electionTicks) !== 0) return;
     const waiting = [...this.#unconfirmed].filter(({ raft }) => raft.leader === 0);
-    const stores = [...new Set(waiting.flatMap(({ region }) => region.peers.map(({ storeId }) => storeId)))].sort((a, b) => a - b);
-    if (waiting.length > 0)
-      world.log.warn(waitingNotice, { regions: waiting.length, firstRegion: waiting[0]?.regionId, stores: stores.join() });
+    // A replica without data does not know its members, so the notice names a region instead of stores.
+    if (waiting.length > 0) world.log.warn(waitingNotice, { regions: waiting.length, firstRegion: waiting[0]?.regionId });
   }
 }
 
 const waitingNotice =
   "regions have no leader, and wait for all their stores: this data folder is a copy that may lack acknowledged writes. " +
-  "Start the other stores. If they are lost, `pd-ctl unsafe remove-failed-stores` shows what may be lost with them. " +
+  "Start the other stores, which `pd-ctl region <id>` lists. If they are lost, `pd-ctl unsafe remove-failed-stores` shows what may be lost with them. " +
   "storage.accept-older-data = true also ends the wait, but loses whatever this store acknowledged after the copy was made";
