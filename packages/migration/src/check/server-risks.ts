@@ -39,8 +39,8 @@ export async function serverRisks(
   const dialect = dialectOf(target);
   const flavors = sources.map(({ connection }) => connection.flavor);
   risks.push(...collationRisks(collations, flavors, dialect, await knownCollations(target, signal)));
-  const isCreated = new Set<TableDefinition | null>(created);
-  const tables = sources.flatMap((source) => source.tables).filter(({ definition }) => isCreated.has(definition));
+  const toCreate = new Set<TableDefinition | null>(created);
+  const tables = sources.flatMap((source) => source.tables).filter(({ definition }) => toCreate.has(definition));
   risks.push(
     ...storageWarnings(tables.map(({ schema, table, storageNotes = [] }) => ({ name: quoteTable(schema, table), notes: storageNotes }))),
   );

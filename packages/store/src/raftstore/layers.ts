@@ -73,7 +73,7 @@ export interface RaftStoreConfig {
   readonly repairDamagedLog?: boolean;
   /** Engine keys lost to damage. Replicas that contain any of them are discarded. */
   readonly damagedSpans?: readonly KeySpan[];
-  /** Given if the folder is a copy that may lack acknowledged writes. Called once every replica is known to be complete. */
+  /** Given if the folder is a copy that may lack acknowledged writes. Called once each replica in it is confirmed or discarded. */
   readonly confirmCopy?: (() => Promise<void>) | undefined;
   /** Called once when the store cannot continue (its log or engine failed): the process must end. */
   readonly onFatal?: (error: Error) => void;

@@ -39,6 +39,14 @@ describe("a folder that may lack its store's last writes", () => {
     await using opened = await openDataDir(world, { path, enableTtl: false, cacheBytes: 1024 * 1024, trustsCopy });
     return opened.confirmCopy !== undefined;
   }
+  /** Leaves the folder as a crash does. */
+  async function crash(path: string): Promise<void> {
+    {
+      await using _running = await open(path);
+      await link(join(path, "RUNNING"), join(path, "left"));
+    }
+    await rename(join(path, "left"), join(path, "RUNNING"));
+  }
   async function copyOf(path: string): Promise<string> {
     const copy = await folder();
     await cp(path, copy, { recursive: true, preserveTimestamps: true });
@@ -63,13 +71,6 @@ describe("a folder that may lack its store's last writes", () => {
   test("is one whose log was replaced with its old times, unless that was before the store's last start", async () => {
     const path = await folder();
     const segment = join(path, "raft", "log", "1.rlog");
-    const crash = async () => {
-      {
-        await using _running = await open(path);
-        await link(join(path, "RUNNING"), join(path, "left"));
-      }
-      await rename(join(path, "left"), join(path, "RUNNING"));
-    };
     const restoreLog = async () => {
       await mkdir(dirname(segment), { recursive: true });
       await rm(segment, { force: true });
@@ -78,9 +79,9 @@ describe("a folder that may lack its store's last writes", () => {
     };
     await isInDoubt(path);
     await restoreLog();
-    await crash();
+    await crash(path);
     expect(await isInDoubt(path)).toBe(false);
-    await crash();
+    await crash(path);
     await utimes(join(path, "RUNNING"), 2, 2);
     await restoreLog();
     expect(await isInDoubt(path)).toBe(true);
@@ -101,11 +102,7 @@ describe("a folder that may lack its store's last writes", () => {
 
   test("is not the folder of a crashed store, even with another name and other permissions", async () => {
     const [path, moved] = [join(await folder(), "old"), join(await folder(), "new")];
-    {
-      await using _running = await open(path);
-      await cp(join(path, "RUNNING"), join(path, "left"));
-    }
-    await rename(join(path, "left"), join(path, "RUNNING"));
+    await crash(path);
     await chmod(join(path, "STORE"), 0o640);
     await rename(path, moved);
     expect(await isInDoubt(moved)).toBe(false);

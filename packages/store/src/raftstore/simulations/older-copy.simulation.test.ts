@@ -3,7 +3,7 @@ import { expect, test } from "vitest";
 import type { Region } from "../core/region.ts";
 import type { RaftStore } from "../raft-store.ts";
 import type { Peer } from "../state/peer.ts";
-import { backUp, restore } from "../testing/backup.ts";
+import { type Backup, backUp, restore } from "../testing/backup.ts";
 import { type Machine, rowOf, StoreCluster } from "../testing/cluster.ts";
 
 const bytes = (text: string) => new TextEncoder().encode(text);
@@ -18,6 +18,13 @@ async function putKey(cluster: StoreCluster, id: number, key: string): Promise<v
   );
 }
 
+async function backUpAndGoOn(cluster: StoreCluster, machine: Machine): Promise<Backup> {
+  cluster.crash(machine, "kill");
+  const backup = await cluster.sim.complete(backUp(cluster, machine));
+  await cluster.boot(machine);
+  return backup;
+}
+
 test.each([false, true])("P8: a store has writes that the others went on without, with accept-older-data %s", async (acceptsOlderData) => {
   for (let seed = 1; seed <= 6; seed++) {
     const cluster = new StoreCluster({ seed, stores: 3, options: { acceptsOlderData, hibernate: seed % 2 === 0 } });
@@ -26,9 +33,7 @@ test.each([false, true])("P8: a store has writes that the others went on without
     await putKey(cluster, id, "a");
     const witness = cluster.machines.find(({ store }) => store === cluster.leader(id)?.store) as Machine;
     const [old, third] = cluster.machines.filter((machine) => machine !== witness) as [Machine, Machine];
-    cluster.crash(old, "kill");
-    const backup = await cluster.sim.complete(backUp(cluster, old));
-    await cluster.boot(old);
+    const backup = await backUpAndGoOn(cluster, old);
     cluster.crash(third, "kill");
     for (let i = 0; i < 3; i++) await putKey(cluster, id, `lost${i}`);
     for (const machine of [old, witness]) cluster.crash(machine, "kill");
@@ -50,9 +55,7 @@ test.each([false, true])("R13: a known copy elects nobody without the store that
     await putKey(cluster, first, "a");
     const witness = cluster.machines.find(({ store }) => store === cluster.leader(first)?.store) as Machine;
     const [old, third] = cluster.machines.filter((machine) => machine !== witness) as [Machine, Machine];
-    cluster.crash(old, "kill");
-    const backup = await cluster.sim.complete(backUp(cluster, old));
-    await cluster.boot(old);
+    const backup = await backUpAndGoOn(cluster, old);
     // The copy has never heard of the new region, which takes the first keys.
     const parts = splits ? await cluster.sim.complete((witness.store as RaftStore).split(first, [rowOf("m")])) : [];
     const id = parts[0]?.id ?? first;
@@ -83,9 +86,7 @@ test("R13: a known copy does not sustain a deposed leader", async () => {
     const [old, witness] = cluster.machines.filter((machine) => machine !== deposed) as [Machine, Machine];
     const leader = deposed.store?.peers.get(id) as Peer;
     await cluster.until("all are at rest", () => leader.raft.isQuiet);
-    cluster.crash(old, "kill");
-    const backup = await cluster.sim.complete(backUp(cluster, old));
-    await cluster.boot(old);
+    const backup = await backUpAndGoOn(cluster, old);
     // Its clock all but stands still, so it does not notice.
     cluster.sim.drift(deposed.name, 0.01);
     for (const { storeId } of [old, witness]) cluster.messages.cut(deposed.storeId, storeId);
@@ -116,9 +117,7 @@ test("R13: a known copy does not vote for a replica that it got later, even afte
       Machine,
     ];
     const behind = cluster.machines.find((machine) => machine !== old && machine !== witness) as Machine;
-    cluster.crash(old, "kill");
-    const backup = await cluster.sim.complete(backUp(cluster, old));
-    await cluster.boot(old);
+    const backup = await backUpAndGoOn(cluster, old);
     const added = { kind: "addVoter", peerId: cluster.pd.nextId(), storeId: old.storeId } as const;
     await cluster.sim.complete((witness.store as RaftStore).changePeers(id, [added]));
     await cluster.until("all know the members", () => cluster.peersOf(id).filter(({ region }) => region.peers.length === 3).length === 3);
@@ -178,9 +177,7 @@ test("P7: a replica that lacks entries it acknowledged is discarded and replaced
     await put("a");
     const leader = cluster.leader(id);
     const [old, third] = cluster.machines.filter(({ store }) => store !== leader?.store) as [Machine, Machine];
-    cluster.crash(old, "kill");
-    const backup = await cluster.sim.complete(backUp(cluster, old));
-    await cluster.boot(old);
+    const backup = await backUpAndGoOn(cluster, old);
     for (let i = 0; i < 5; i++) await put(`b${i}`);
     await cluster.until("it has all", () => old.store?.peers.get(id)?.applied === cluster.leader(id)?.peer.applied);
     cluster.crash(old, "kill");
@@ -213,9 +210,7 @@ test("P7: a replica that came after the copy was made is replaced, too", async (
     await cluster.start(3);
     const { id } = cluster.pd.firstRegion as Region;
     const old = cluster.machines[3] as Machine;
-    cluster.crash(old, "kill");
-    const backup = await cluster.sim.complete(backUp(cluster, old));
-    await cluster.boot(old);
+    const backup = await backUpAndGoOn(cluster, old);
     const peerId = cluster.pd.nextId();
     await cluster.until("it has a replica", () => {
       const leader = cluster.leader(id);

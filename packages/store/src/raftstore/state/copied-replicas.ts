@@ -22,7 +22,8 @@ export class CopiedReplicas {
     const { engine, options } = this.#runtime;
     const saved = engine.get("local", copiedBelowKey);
     const before = saved === null ? 0 : new Decoder(saved).varint();
-    this.#idsBelow = this.#confirm !== undefined ? await allocId() : options.acceptsOlderData ? 0 : before;
+    if (this.#confirm !== undefined) this.#idsBelow = await allocId();
+    else if (!options.acceptsOlderData) this.#idsBelow = before;
     if (this.#idsBelow === before) return;
     const value = new Encoder(8).varint(this.#idsBelow).take();
     await engine.write([{ kind: "put", family: "local", key: copiedBelowKey, value }], { sync: true });
