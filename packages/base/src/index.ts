@@ -101,6 +101,7 @@ export { type ServerName, serverNameOf } from "./world/server-name.ts";
 export { type RunningServer, runServerProcess, type ServerLog, type ServerText } from "./world/server-process.ts";
 export { readPemFile, readTextFile } from "./world/start-files.ts";
 export { createTlsUpgrade, type TlsUpgrade } from "./world/tls-upgrade.ts";
+export { listenOnUnixSocket } from "./world/unix-socket.ts";
 export type {
   Child,
   Clock,

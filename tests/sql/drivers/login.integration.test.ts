@@ -1,4 +1,7 @@
+import { mkdtempDisposable, readFile, writeFile } from "node:fs/promises";
 import { connect as connectTcp } from "node:net";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
 import { nodeWorld } from "@skein/base";
 import { expect, test } from "vitest";
 import { newCertificate, serve } from "./served.ts";
@@ -25,6 +28,42 @@ test.each([
   }
   await root.execute("ALTER USER ann IDENTIFIED BY 'new'");
   await expect(connect({ ...ann, ...transport })).rejects.toMatchObject({ errno: 1045 });
+});
+
+test("root logs in only from localhost for as long as it has no password", async () => {
+  const { root, port, connect } = await serve();
+  const fromElsewhere = (password: string) =>
+    connect({ password, stream: connectTcp({ host: "127.0.0.1", port, localAddress: "127.0.0.2" }) });
+  const refusal = { errno: 1045, message: expect.stringMatching(/'root'@'127.0.0.2'.*-socket.*ALTER USER root IDENTIFIED BY/) };
+  await expect(fromElsewhere("")).rejects.toMatchObject(refusal);
+  await (await connect()).query("ALTER USER root IDENTIFIED BY 'chosen'");
+  expect(await (await fromElsewhere("chosen")).rows("SELECT USER(), CURRENT_USER()")).toEqual([["root@127.0.0.2", "root@%"]]);
+  await root.execute("ALTER USER root IDENTIFIED BY ''");
+  await expect(fromElsewhere("")).rejects.toMatchObject(refusal);
+});
+
+test("the Unix socket is localhost and a secure transport, but not TLS", async () => {
+  await using folder = await mkdtempDisposable(join(tmpdir(), "skein-socket-"));
+  const socketPath = join(folder.path, "sql.sock");
+  const { root, connect } = await serve(pem, socketPath);
+  expect(await (await connect({ socketPath })).rows("SELECT USER(), @@socket")).toEqual([["root@localhost", socketPath]]);
+  await root.execute("CREATE USER ann@localhost IDENTIFIED WITH caching_sha2_password BY 'pä55'");
+  await (await connect(overTls)).query("SET GLOBAL require_secure_transport = ON");
+  expect(await (await connect({ ...ann, socketPath })).rows("SELECT CURRENT_USER()")).toEqual([["ann@localhost"]]);
+  await root.execute("ALTER USER ann@localhost REQUIRE SSL");
+  await expect(connect({ ...ann, socketPath })).rejects.toMatchObject({ errno: 3159 });
+});
+
+test("a server replaces the socket of a killed process, but neither a live one nor a file", async () => {
+  await using folder = await mkdtempDisposable(join(tmpdir(), "skein-socket-"));
+  const [socketPath, file] = [join(folder.path, "sql.sock"), join(folder.path, "notes")];
+  const dying = "net.createServer().listen(process.argv[1], () => process.kill(process.pid, 'SIGKILL'))";
+  expect(await nodeWorld().processes.run(process.execPath, ["-e", dying, socketPath])).toMatchObject({ signal: "SIGKILL" });
+  const { connect } = await serve(undefined, socketPath);
+  await writeFile(file, "kept");
+  for (const taken of [socketPath, file]) await expect(serve(undefined, taken)).rejects.toMatchObject({ code: "EADDRINUSE" });
+  expect(await readFile(file, "utf8")).toBe("kept");
+  expect(await (await connect({ socketPath })).rows("SELECT 1")).toEqual([[1]]);
 });
 
 test("a refused login says why", async () => {

@@ -249,6 +249,8 @@ class Cluster implements RegionCluster {
         `--status=${statusAddress.split(":")[1]}`,
         `--path=${this.pdEndpoints.join(",")}`,
         `--temp-dir=${dataFolder}`,
+        // Only this machine reaches a network namespace, but not from the namespace's localhost.
+        ...(host.hasOwnPorts ? ["--initialize-insecure"] : []),
         ...flags,
       ],
     );

@@ -6,7 +6,7 @@ import { openAccountStore } from "./account-store.ts";
 import { accountFor } from "./patterns.ts";
 
 const world = nodeWorld();
-const options = { rootHost: "%", isRescueMode: false } as const;
+const options = { isRescueMode: false } as const;
 
 test("concurrent grants on two servers are both kept, and reach both", async () => {
   const cluster = createMemoryDatabase(world);

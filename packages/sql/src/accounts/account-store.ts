@@ -12,8 +12,8 @@ export interface AccountStore extends SharedRecords<Account> {
 }
 
 export interface AccountOptions {
-  /** Where root may connect from in a new cluster. */
-  readonly rootHost: "%" | "localhost";
+  /** Where root may connect from in a new cluster. By default from localhost, and from anywhere once it has a password. */
+  readonly rootHost?: "%" | "localhost" | undefined;
   /** Lets root in from this machine with all privileges and no password, whatever is stored. */
   readonly isRescueMode: boolean;
   /** What a new cluster has instead of root. */
@@ -25,7 +25,7 @@ const rootAt = (host: string): Account => ({ ...newAccount({ user: "root", host 
 export async function openAccountStore(world: World, engine: Engine, options: AccountOptions): Promise<AccountStore> {
   await using opening = new AsyncDisposableStack();
   const records = opening.use(await openSharedRecords<Account>(world, engine, "accounts"));
-  if (options.firstAccounts === undefined) await ensureRoot(world, engine, records, options.rootHost);
+  if (options.firstAccounts === undefined) await ensureRoot(world, engine, records, options);
   else await ensureAccounts(records, options.firstAccounts);
   opening.move();
 
@@ -63,17 +63,19 @@ async function ensureAccounts(records: SharedRecords<Account>, first: readonly A
 }
 
 /** Counters survive a loss of data, which must not open the database to everyone. */
-async function ensureRoot(world: World, { cluster }: Engine, records: SharedRecords<Account>, rootHost: string): Promise<void> {
+async function ensureRoot(world: World, { cluster }: Engine, records: SharedRecords<Account>, options: AccountOptions): Promise<void> {
   const counter = "accounts-created";
   const hadAccounts = (await cluster.allocateIds(counter, 0)) > 1n;
   if (records.current().size === 0) {
     await records.update((accounts) => {
       if (accounts.size > 0) return;
-      const root = rootAt(hadAccounts ? "localhost" : rootHost);
+      const host = hadAccounts ? "localhost" : options.rootHost;
+      const root = host === undefined ? { ...rootAt("%"), isLocalUntilPassword: true } : rootAt(host);
       accounts.set(accountKey(root), root);
       if (hadAccounts) world.log.error("all SQL accounts were lost; log in as root from this machine and create them again");
-      else world.log.warn("the account root has no password; set one with ALTER USER", { host: root.host });
     });
   }
+  for (const { user, host, hash } of records.current().values())
+    if (user === "root" && hash === "") world.log.warn("the account root has no password; set one with ALTER USER", { host });
   if (!hadAccounts) await cluster.allocateIds(counter, 1);
 }

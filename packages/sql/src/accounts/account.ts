@@ -8,6 +8,8 @@ export interface Account extends Ast.Account {
   readonly hash: string;
   readonly requiresTls: boolean;
   readonly isLocked: boolean;
+  /** While it has no password, it logs in only from localhost. */
+  readonly isLocalUntilPassword?: boolean;
   readonly grants: readonly Grant[];
 }
 

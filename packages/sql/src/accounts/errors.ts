@@ -15,6 +15,13 @@ export const accountErrors = {
     (account: Ast.Account, hasPassword: boolean) =>
       `Access denied for user ${nameOf(account)} (using password: ${hasPassword ? "YES" : "NO"})`,
   ),
+  onlyFromLocalhost: defineSqlError(
+    1045,
+    "28000",
+    (account: Ast.Account) =>
+      `Access denied for user ${nameOf(account)}: it has no password yet. On the server's machine, connect to 127.0.0.1 or to ` +
+      `the server's -socket, and run ALTER USER ${account.user} IDENTIFIED BY '...'`,
+  ),
   passwordInClear: defineSqlError(
     1045,
     "28000",

@@ -23,11 +23,16 @@ function specificity(host: string): number {
   return network === null ? Number.MAX_SAFE_INTEGER : network.mask;
 }
 
+/** The address of a client on the Unix socket. */
+export const socketAddress = "localhost";
+
+export const isLocalhost = (address: string): boolean => [socketAddress, "127.0.0.1", "::1"].includes(address);
+
 function hostMatches(host: string, address: string): boolean {
-  if (host === "localhost") return address === "127.0.0.1" || address === "::1";
+  if (host === "localhost") return isLocalhost(address);
   const network = networkOf(host);
   if (network === null) return isLike(address, host);
-  return !address.includes(":") && ((ipv4(address) ^ network.base) & network.mask) === 0;
+  return address.includes(".") && ((ipv4(address) ^ network.base) & network.mask) === 0;
 }
 
 /** `192.0.2.0/24` or `192.0.2.0/255.255.255.0` */

@@ -12,6 +12,8 @@ import { capability, type LoginRequest } from "./packets.ts";
 
 export interface Exchange {
   readonly stream: PacketStream;
+  readonly hasTls: boolean;
+  /** TLS or the Unix socket. Clients send passwords over both as they are. */
   readonly isSecure: boolean;
   /** The challenge from the greeting. */
   readonly nonce: Uint8Array;

@@ -2,6 +2,7 @@
 import type { Duplex } from "node:stream";
 import { ShortInputError, type TlsUpgrade } from "@skein/base";
 import { framePacket } from "@skein/mysql";
+import { socketAddress } from "../accounts/patterns.ts";
 import type { Login } from "../session/activity.ts";
 import { toSqlError } from "../session/errors.ts";
 import type { Session } from "../session/session.ts";
@@ -92,6 +93,7 @@ export class Connection {
       service: { world, globals },
       tls,
       id,
+      address,
     } = this.#options;
     const nonce = newNonce(world.random);
     const greeting = greetingPacket({
@@ -105,7 +107,8 @@ export class Connection {
     if (tls !== null && (await takeTlsRequest(this.#socket))) this.#secured = tls(this.#socket);
     this.#socket = this.#secured ?? this.#socket;
     this.#stream = new PacketStream(this.#socket, world.clock, globals.number("max_allowed_packet"));
-    return { stream: this.#stream, isSecure: this.#secured !== null, nonce, timeoutMs: this.#loginMs };
+    const hasTls = this.#secured !== null;
+    return { stream: this.#stream, hasTls, isSecure: hasTls || address === socketAddress, nonce, timeoutMs: this.#loginMs };
   }
 
   /** Resetting the connection or changing the user starts a new session. */

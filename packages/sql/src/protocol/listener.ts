@@ -1,4 +1,6 @@
-import type { TlsUpgrade } from "@skein/base";
+import type { Duplex } from "node:stream";
+import { listenOnUnixSocket, type TlsUpgrade } from "@skein/base";
+import { socketAddress } from "../accounts/patterns.ts";
 import type { SqlService } from "../session/sql-service.ts";
 import { Authenticator } from "./authenticator.ts";
 import { Connection } from "./connection.ts";
@@ -12,6 +14,8 @@ export interface ListenOptions {
 
 export interface SqlListener extends AsyncDisposable {
   readonly port: number;
+  /** Also serves clients on a Unix socket. */
+  addSocket(path: string): Promise<void>;
   /** Refuses new clients, and gives running statements and open transactions this long to finish. */
   drain(graceMs: number): Promise<void>;
 }
@@ -27,7 +31,7 @@ export async function listenForClients(service: SqlService, { host, port, tls }:
   const connections = new Map<Connection, Promise<void>>();
   let isDraining = false;
 
-  const listener = await network.listen({ host, port, connectionsMax: Number.POSITIVE_INFINITY }, (socket, peer) => {
+  const accept = (socket: Duplex, peer: { readonly address: string; readonly port: number }) => {
     if (isDraining || connections.size >= service.globals.number("max_connections") + loginsMax) {
       socket.destroy();
       return;
@@ -38,7 +42,9 @@ export async function listenForClients(service: SqlService, { host, port, tls }:
       connection,
       connection.serve().finally(() => connections.delete(connection)),
     );
-  });
+  };
+  const listener = await network.listen({ host, port, connectionsMax: Number.POSITIVE_INFINITY }, accept);
+  const sockets = new AsyncDisposableStack();
   service.globals.describe({ port: String(listener.port), have_ssl: tls === null ? "DISABLED" : "YES" });
 
   const closeOverdue = () => {
@@ -49,6 +55,10 @@ export async function listenForClients(service: SqlService, { host, port, tls }:
 
   return {
     port: listener.port,
+    addSocket: async (path) => {
+      sockets.use(await listenOnUnixSocket(path, (socket) => accept(socket, { address: socketAddress, port: 0 })));
+      service.globals.describe({ socket: path });
+    },
     drain: async (graceMs) => {
       isDraining = true;
       const deadlineMs = clock.monotonicMs() + graceMs;
@@ -58,9 +68,10 @@ export async function listenForClients(service: SqlService, { host, port, tls }:
       }
     },
     [Symbol.asyncDispose]: async () => {
+      isDraining = true;
       timer.cancel();
       for (const connection of connections.keys()) connection.close();
-      await Promise.all([listener.close(), ...connections.values()]);
+      await Promise.all([listener.close(), sockets.disposeAsync(), ...connections.values()]);
     },
   };
 }

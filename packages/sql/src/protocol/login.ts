@@ -10,7 +10,7 @@ import {
 import { charsetOfCollation } from "@skein/mysql";
 import { type Account, newAccount } from "../accounts/account.ts";
 import { accountErrors } from "../accounts/errors.ts";
-import { accountFor } from "../accounts/patterns.ts";
+import { accountFor, isLocalhost } from "../accounts/patterns.ts";
 import type { Login } from "../session/activity.ts";
 import type { SqlService } from "../session/sql-service.ts";
 import type { Authenticator, Exchange } from "./authenticator.ts";
@@ -36,8 +36,10 @@ export async function logIn(
   const account = accountFor(service.accounts.current(), user, address);
   const { isValid, hasPassword } = await authenticator.check(account ?? nobody, request, exchange);
   if (account === undefined || !isValid) throw accountErrors.loginDenied({ user, host: address }, hasPassword);
+  if (account.isLocalUntilPassword && account.hash === "" && !isLocalhost(address))
+    throw accountErrors.onlyFromLocalhost({ user, host: address });
   if (account.isLocked) throw accountErrors.locked(account);
-  if (account.requiresTls && !exchange.isSecure) throw accountErrors.tlsRequired();
+  if (account.requiresTls && !exchange.hasTls) throw accountErrors.tlsRequired();
 
   const reserved = service.accounts.access(account).has("SUPER") ? 1 : 0;
   if (service.sessions.size >= service.globals.number("max_connections") + reserved) throw protocolErrors.tooManyConnections();

@@ -21,6 +21,7 @@ function schemaOf(allowsUnknownKeys: boolean) {
   return table({
     host: text("0.0.0.0"),
     port: port(4000),
+    socket: text(),
     "advertise-address": text(),
     store: words(["tikv", "memory"], { default: "tikv" }),
     path: text(),

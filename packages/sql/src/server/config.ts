@@ -20,6 +20,8 @@ import { type ConfigFile, readConfigFile } from "./config-file.ts";
 export interface Config extends AccountOptions {
   readonly host: string;
   readonly port: number;
+  /** The path of a Unix socket, in which `{Port}` stands for the port. Empty: none. */
+  readonly socket: string;
   /** Empty: the host that it listens on, or the machine's name. */
   readonly advertiseHost: string;
   readonly statusHost: string;
@@ -62,6 +64,7 @@ export function readConfig(flags: ParsedFlags["values"], document: ConfigDocumen
   return {
     host,
     port: take(takePort, "port", "P"),
+    socket: take(takeText, "socket"),
     advertiseHost: take(takeText, "advertise-address"),
     statusHost: take(takeText, "status.status-host", "status-host") || host,
     statusPort: take(takePort, "status.status-port", "status"),
@@ -80,10 +83,15 @@ export function readConfig(flags: ParsedFlags["values"], document: ConfigDocumen
     },
     slowLogFile: take(takeText, "log.slow-query-file", "log-slow-query"),
     slowMs: file.log["slow-threshold"],
-    rootHost: flags.get("initialize-secure") === true || flags.get("initialize-insecure") === false ? "localhost" : "%",
+    rootHost: rootHostOf(flags),
     ...securityOf(file, document),
     warnings,
   };
+}
+
+function rootHostOf(flags: ParsedFlags["values"]): Config["rootHost"] {
+  if (flags.get("initialize-secure") === true) return "localhost";
+  return flags.get("initialize-insecure") === true ? "%" : undefined;
 }
 
 function securityOf({ security }: ConfigFile, document: ConfigDocument) {

@@ -7,7 +7,7 @@ export const sqlServerErrors = {
     ...facts,
     code: 74001,
     message: (address: string) => `cannot listen on ${address}`,
-    workaround: "Stop the process that uses the port, or choose another address with -host and -P.",
+    workaround: "Stop the process that uses the address, or choose another with -host and -P, or with -socket.",
   }),
   badCertificate: define({
     ...facts,

@@ -19,6 +19,14 @@ test("flags override the file, and unknown keys are warnings", () => {
 });
 
 test.each([
+  ["-socket=s", { rootHost: undefined, socket: "s" }],
+  ["-initialize-insecure=false", { rootHost: undefined }],
+  ["-initialize-insecure", { rootHost: "%" }],
+])("root is open to the network only on request: %s", (flag, config) => {
+  expect(launchWith(`-store=memory ${flag}`)).toMatchObject({ config });
+});
+
+test.each([
   ["--config-check", "", 0, /config check successful/],
   ["-V", "", 0, /Release Version: v8/],
   ["-P=1", "", 2, /-path is required/],

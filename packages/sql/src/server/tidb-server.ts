@@ -51,6 +51,11 @@ export async function startTidbServer(world: World, config: Config, environment:
       throw sqlServerErrors.cannotListen([`${config.host}:${config.port}`], error);
     }),
   );
+  const socket = config.socket.replace("{Port}", String(listener.port));
+  if (socket !== "")
+    await listener.addSocket(socket).catch((error: unknown) => {
+      throw sqlServerErrors.cannotListen([socket], error);
+    });
   await engine.cluster.register({ host, port: listener.port, statusPort, version: serverVersion, startedAtMs });
   status.service = service;
   world.log.info("ready for MySQL clients", { host: config.host, port: listener.port, "status-port": statusPort });

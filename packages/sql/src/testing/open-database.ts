@@ -26,8 +26,8 @@ export interface TestDatabase extends AsyncDisposable {
   readonly service: SqlService;
   /** A session of `user`@`%`, without a password check. By default root in the database `test`. */
   connect(options?: { readonly user?: string; readonly database?: string | null }): Promise<TestSession>;
-  /** Opens a port on 127.0.0.1 for real clients. */
-  listen(tls?: TlsUpgrade): Promise<number>;
+  /** Opens a port on 127.0.0.1 for real clients, and a Unix socket if one is named. */
+  listen(tls?: TlsUpgrade, socket?: string): Promise<number>;
 }
 
 /** Text may hold several statements; the result is that of the last. LOAD DATA LOCAL reads real files. Failures are SqlErrors. */
@@ -54,13 +54,15 @@ export async function openDatabase(options: TestDatabaseOptions = {}): Promise<T
   const engine = options.engine ?? cleanup.use(createMemoryEngine(world));
   const spillFolder = join(tmpdir(), `skein-sql-${process.pid}-${world.random.u32()}`);
   cleanup.defer(() => world.disk.remove(spillFolder, { recursive: true }));
-  const service = cleanup.use(
-    await openSqlService({ world, engine, leaseMs, spillFolder, slowLog: silentLogger, rootHost: "%", isRescueMode: false }),
-  );
+  const service = cleanup.use(await openSqlService({ world, engine, leaseMs, spillFolder, slowLog: silentLogger, isRescueMode: false }));
   return {
     service,
     connect: async ({ user = "root", database = "test" } = {}) => cleanup.use(openSession(service, user, database)),
-    listen: async (tls) => cleanup.use(await listenForClients(service, { host: "127.0.0.1", port: 0, tls: tls ?? null })).port,
+    listen: async (tls, socket) => {
+      const listener = cleanup.use(await listenForClients(service, { host: "127.0.0.1", port: 0, tls: tls ?? null }));
+      if (socket !== undefined) await listener.addSocket(socket);
+      return listener.port;
+    },
     [Symbol.asyncDispose]: () => cleanup.disposeAsync(),
   };
 }
