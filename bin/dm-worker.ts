@@ -31,6 +31,7 @@ await runProcess({
         join: config.join,
         keepaliveTtlSeconds: config.keepaliveTtlSeconds,
         relayDir: config.relayDir,
+        isTrustedNetwork: config.isTrustedNetwork,
         configToml: config.toml,
         get versionText() {
           return versionText();

@@ -28,5 +28,5 @@ test("with TLS, the page and its changes need the client certificate", async () 
   expect(await page.evaluate("fetch('api/v1/tasks/none/stop', { method: 'POST' }).then((answer) => answer.text())")).toContain("46018");
 
   const stranger = await browser.newPage({ ignoreHTTPSErrors: true });
-  await expect(stranger.goto(`${origin}/dashboard`)).rejects.toThrow("net::ERR_");
+  expect(await (await stranger.goto(`${origin}/dashboard`))?.text()).toContain("code=62004");
 });

@@ -28,7 +28,17 @@ async function startMastersOn(network: PlaygroundNetwork): Promise<Process[]> {
   return Promise.all(
     hosts.map(async ({ name, host }) => {
       const [address, logFile] = [`${host.address}:8261`, join(folder, `${name}.log`)];
-      const flags = ["-name", name, "-master-addr", address, "-peer-urls", `http://${host.address}:8291`, "-initial-cluster", peers];
+      const flags = [
+        "-trusted-network",
+        "-name",
+        name,
+        "-master-addr",
+        address,
+        "-peer-urls",
+        `http://${host.address}:8291`,
+        "-initial-cluster",
+        peers,
+      ];
       const { command, args } = await host.command(join(import.meta.dirname, "../../bin/dm-master"), flags);
       const spawn = () => world.processes.spawn(command, args, { cwd: folder, outputFile: logFile });
       const master = startProcess({ name, address, logFile }, spawn);
@@ -50,7 +60,13 @@ test("the leader is cut off, frozen and killed; the last master still answers", 
   await using network = await createNetwork(world, "namespaces");
   const masters = await startMastersOn(network);
   const host = `${network.subnet}.254`;
-  await cluster.start("dm-worker", "w1", 8262, ["-worker-addr", `${host}:8262`, "-join", masters.map(({ address }) => address).join(",")]);
+  await cluster.start("dm-worker", "w1", 8262, [
+    "-trusted-network",
+    "-worker-addr",
+    `${host}:8262`,
+    "-join",
+    masters.map(({ address }) => address).join(","),
+  ]);
   await cluster.freeWorkers(masters[0] as Process, 1);
   let others = masters;
   for (const fault of ["cut off", "SIGSTOP", "SIGKILL"] as const) {

@@ -111,6 +111,7 @@ export type {
   FileFacts,
   Listener,
   Network,
+  Peer,
   Processes,
   SpawnOptions,
   Timer,

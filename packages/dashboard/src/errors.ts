@@ -15,12 +15,6 @@ export const dashboardErrors = {
     message: (address: string) => `no usable answer from Prometheus at ${address}`,
     workaround: "Check its status with `tiup dm display` or `tiup cluster display`.",
   }),
-  otherOrigin: define({
-    ...common,
-    code: 80903,
-    message: () => "a page of another origin may not change this cluster",
-    workaround: "Use /dashboard/ on this server. A proxy in front of it must pass on the Host header.",
-  }),
   pageNotBuilt: define({
     ...common,
     code: 80904,

@@ -105,4 +105,11 @@ export const metastoreErrors = {
     message: (name: string) => `the member ${name} was removed from its cluster, and cannot run on its old data`,
     workaround: "To add it again, empty its `data-dir` or move it away, and start it with `--join` instead of `--initial-cluster`.",
   }),
+  openPeerPort: define({
+    ...metastore,
+    code: 61019,
+    message: (url: string) => `anyone who reaches the peer URL ${url} could change the cluster's metadata`,
+    workaround:
+      "Give the members certificates (`skein certs`) and https peer URLs. If everyone who can reach them is trusted, start them without TLS and with --trusted-network.",
+  }),
 };

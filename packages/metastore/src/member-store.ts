@@ -33,6 +33,8 @@ export interface MemberStoreOptions {
   readonly tls: { readonly files: TlsFiles; readonly ca: string; readonly cert: string; readonly key: string } | null;
   /** Common names allowed for other members; etcd uses only the first. */
   readonly allowedCommonNames: readonly string[];
+  /** Without TLS, lets etcd listen for its peers beyond loopback. */
+  readonly isTrustedNetwork: boolean;
   /** Further flags of etcd, without dashes. */
   readonly flags: Readonly<Record<string, string>>;
   /** Ends the wait for a quorum. */
@@ -82,6 +84,11 @@ export async function openMemberStore(world: World, options: MemberStoreOptions)
     });
     return memberStore(store, null, null);
   }
+  // etcd cannot tell this machine from others, and whoever reaches its peer port can rewrite the metadata.
+  const exposed = options.peerUrls.find(
+    (url) => !isLoopback(url) && (tls === null ? !options.isTrustedNetwork : !url.startsWith("https:")),
+  );
+  if (exposed !== undefined) throw metastoreErrors.openPeerPort([exposed]);
   // Before joining: a member that is added but never starts counts against the cluster's majority.
   if ((await world.processes.run("sh", ["-c", "command -v etcd"])).code !== 0) throw options.errors.startFailed(new Error(etcdMissing));
   let { initialCluster, initialClusterState } = options;
@@ -107,6 +114,8 @@ export async function openMemberStore(world: World, options: MemberStoreOptions)
     ...(tls === null ? {} : { tls: { ca: tls.ca, cert: tls.cert, key: tls.key, serverName } }),
     flags: {
       ...(allowedName === undefined ? {} : { "peer-cert-allowed-cn": allowedName }),
+      // A web page could reach the JSON gateway through a browser on this machine.
+      "enable-grpc-gateway": "false",
       "max-txn-ops": String(operationsMax),
       "max-request-bytes": String(requestBytesMax),
       ...options.flags,
@@ -122,6 +131,10 @@ export async function openMemberStore(world: World, options: MemberStoreOptions)
     await member.stop();
     throw metastoreErrors.memberRemoved.is(error) ? error : options.errors.startFailed(error);
   }
+}
+
+function isLoopback(url: string): boolean {
+  return /^(localhost|127\.[\d.]+|\[::1\])$/.test(new URL(url).hostname);
 }
 
 /** etcd keeps the peer URLs of its first start. After a switch to or from TLS, nobody could join a single member under those. */

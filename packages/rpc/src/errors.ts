@@ -59,6 +59,8 @@ function goName(status: RpcStatus): string {
   return status.replace(/(^|_)([a-z])/g, (_all, _mark, letter: string) => letter.toUpperCase());
 }
 
+const refusal = { class: "rpc", scope: "internal", level: "medium" } as const;
+
 export const rpcErrors = {
   listenFailed: define({
     code: 62001,
@@ -75,5 +77,31 @@ export const rpcErrors = {
     level: "medium",
     message: (why: string) => `malformed message: ${why}`,
     workaround: "Please check that the other side runs a compatible version.",
+  }),
+  remoteCaller: define({
+    ...refusal,
+    code: 62003,
+    message: (address: string) => `access denied: this server has no TLS, so it serves only its own machine, and the caller is ${address}`,
+    workaround:
+      "Give the cluster certificates (`skein certs`, or `tiup cluster tls NAME enable`). If everyone who can reach it is trusted, start its servers with --trusted-network.",
+  }),
+  certificateRequired: define({
+    ...refusal,
+    code: 62004,
+    message: (why: string) => `access denied: a client certificate of the cluster's CA is required, and ${why}`,
+    workaround:
+      "Connect with TLS and the cluster's client certificate, whose name must be in `cert-allowed-cn` if that is set. For a web page, run `skein dashboard` or `tiup cluster dashboard`.",
+  }),
+  otherHost: define({
+    ...refusal,
+    code: 62005,
+    message: (host: string) => `access denied: ${JSON.stringify(host)} is not a name of this server`,
+    workaround: "Use its IP address, its advertised address or a name in its certificate. A proxy must send one of these as Host.",
+  }),
+  otherOrigin: define({
+    ...refusal,
+    code: 80903,
+    message: () => "a page of another origin may not change this cluster",
+    workaround: "Use /dashboard/ on this server. A proxy in front of it must use HTTPS, or pass on the Host header.",
   }),
 };

@@ -1,3 +1,4 @@
+export type { AccessOptions } from "./access.ts";
 export {
   type CallOptions,
   type ClientStream,

@@ -2,12 +2,12 @@ import { createHash, randomBytes } from "node:crypto";
 import { subscribe, unsubscribe } from "node:diagnostics_channel";
 import { mkdtemp, rm } from "node:fs/promises";
 import { connect as connectHttp2, constants } from "node:http2";
-import { get } from "node:https";
+import { Agent, get } from "node:https";
 import { connect, type Socket } from "node:net";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { type Duplex, Writable } from "node:stream";
-import { connect as connectTls } from "node:tls";
+import { connect as connectTls, type TLSSocket } from "node:tls";
 import { nodeWorld } from "@skein/base";
 import { afterAll, afterEach, beforeAll, describe, expect, test } from "vitest";
 import { createRpcClient } from "./client.ts";
@@ -322,7 +322,7 @@ describe("with TLS", () => {
 
   test("a server that is called by its address needs a certificate for that address", async () => {
     const say = async (host: string, serverName?: string) => {
-      const { port } = await serve({ host, tls });
+      const { port } = await serve({ host, access: { tls } });
       using client = createRpcClient(world, `https://${host}:${port}`, { tls: { ...tls, ...(serverName && { serverName }) } });
       return await client.call(service, "Say", { text: "you" });
     };
@@ -333,7 +333,7 @@ describe("with TLS", () => {
   });
 
   test("one port serves gRPC and HTTP/1, and agrees on the protocol with clients that ask", async () => {
-    const { port } = await serve({ tls: { ...tls, requestCert: true } });
+    const { port } = await serve({ access: { tls } });
     using client = createRpcClient(world, `https://localhost:${port}`, { tls });
     expect(await client.call(service, "Say", { text: "you" })).toMatchObject({ text: "hello you" });
     const agreed = await new Promise<string | false | null>((resolve, reject) => {
@@ -368,7 +368,7 @@ describe("with TLS", () => {
 
   test.each([["--http1.1"], ["--http2"], ["--silent"]])("plain HTTP is answered by either protocol: curl %s", async (option) => {
     const { port } = await serve({
-      tls,
+      access: { tls },
       http: (request, response) => {
         let size = 0;
         request.on("data", (chunk: Buffer) => (size += chunk.length));
@@ -378,10 +378,11 @@ describe("with TLS", () => {
         });
       },
     });
+    const identity = ["--cacert", join(folder, "cert.pem"), "--cert", join(folder, "cert.pem"), "--key", join(folder, "key.pem")];
     const curl = async (...args: string[]) => {
       const { stdout, stderr, code } = await world.processes.run(
         "curl",
-        ["--silent", "--show-error", option, "--cacert", join(folder, "cert.pem"), ...args, `https://localhost:${port}/status?a=b`],
+        ["--silent", "--show-error", option, ...identity, ...args, `https://localhost:${port}/status?a=b`],
         { input: "y".repeat(300_000) },
       );
       return code === 0 ? stdout : stderr;
@@ -393,10 +394,35 @@ describe("with TLS", () => {
     expect(await client.call(service, "Say", { text: "you" })).toMatchObject({ text: "hello you" });
   });
 
-  test("a client without a required certificate is refused", async () => {
-    const { port } = await serve({ tls: { ...tls, requestCert: true } });
-    using client = createRpcClient(world, `https://localhost:${port}`, { tls: { ca: tls.ca } });
-    await expect(client.call(service, "Say", { text: "you" }, { deadlineMs: 3000 })).rejects.toMatchObject({ status: "unavailable" });
+  test("a caller without a certificate gets harmless reads and is told how to get more, with or without TLS", async () => {
+    const { port } = await serve({ access: { tls } });
+    for (const options of [{ tls: { ca: tls.ca } }, {}]) {
+      using client = createRpcClient(world, `localhost:${port}`, options);
+      const refusal = { status: "unauthenticated", text: expect.stringContaining("code=62004") };
+      await expect(client.call(service, "Say", { text: "you" })).rejects.toMatchObject(refusal);
+    }
+    expect(await (await fetch(`http://127.0.0.1:${port}/status`)).text()).toBe("GET /status 0");
+    const refused = await fetch(`http://127.0.0.1:${port}/config`);
+    expect([refused.status, await refused.text()]).toEqual([403, expect.stringContaining("client certificate")]);
+  });
+
+  test("a resumed session has the certificate that it began with, or none", async () => {
+    const { port } = await serve({ access: { tls } });
+    const twice = async (identity: object) => {
+      await using stack = new AsyncDisposableStack();
+      const agent = stack.adopt(new Agent({ ca: Buffer.from(tls.ca), ...identity }), (each) => each.destroy());
+      const ask = () =>
+        new Promise<unknown>((resolve, reject) => {
+          get({ host: "localhost", port, path: "/config", agent }, (response) => {
+            const answer = [(response.socket as TLSSocket).isSessionReused(), response.statusCode];
+            response.resume().once("end", () => resolve(answer));
+          }).once("error", reject);
+        });
+      await ask();
+      return await ask();
+    };
+    expect(await twice({})).toEqual([true, 403]);
+    expect(await twice({ cert: Buffer.from(tls.cert), key: Buffer.from(tls.key) })).toEqual([true, 200]);
   });
 });
 

@@ -7,17 +7,18 @@
  *                                                    ├─ `prefixed.prefix` → `prefixed.onConnection`
  *                                                    └─ else              → node:http → `http`
  *
- * Limits apply to connections, time to first byte, header size, request duration, gRPC message size and the total size of unhandled
- * messages.
+ * Callers that `access.ts` refuses reach only the public paths and methods. Limits apply to connections, time to first byte,
+ * header size, request duration, gRPC message size and the total size of unhandled messages.
  */
 import { createServer as createHttpServer, type Server as HttpServer, type IncomingMessage, type RequestListener } from "node:http";
 import type { Socket } from "node:net";
 import type { Duplex } from "node:stream";
-import { assert, type TlsFiles, type World } from "@skein/base";
+import { assert, type Peer, type World } from "@skein/base";
+import { type AccessOptions, accessRule } from "./access.ts";
 import { rpcErrors } from "./errors.ts";
 import { type AnswerRoom, answerRoom } from "./grpc/answer-room.ts";
 import { type ByteBudget, receivedBytes } from "./grpc/byte-budget.ts";
-import { createGrpcServer } from "./grpc/grpc-server.ts";
+import { createGrpcServer, type Guard } from "./grpc/grpc-server.ts";
 import { routesOf, type ServiceRegistration } from "./grpc/registration.ts";
 import type { Implementation } from "./service.ts";
 
@@ -26,8 +27,8 @@ export interface ServerOptions {
   readonly host: string;
   /** 0 takes a free one; see `RpcServer.port`. */
   readonly port: number;
-  /** With `allowedCommonNames` only clients whose certificate has one of them are served. */
-  readonly tls?: TlsFiles & { readonly requestCert?: boolean; readonly allowedCommonNames?: readonly string[] };
+  /** TLS, and who may call. By default only callers on this machine may. */
+  readonly access?: AccessOptions;
   readonly services?: readonly (ServiceRegistration | Implementation)[];
   /** Answers HTTP/1 requests, and those of HTTP/2 that are not gRPC. Without it: 404. */
   readonly http?: RequestListener;
@@ -39,7 +40,7 @@ export interface ServerOptions {
   readonly unread?: AnswerRoom;
 }
 
-/** Connections that speak neither gRPC nor HTTP/1. TLS, its certificates, and the time to the first bytes are as for the others. */
+/** Connections that speak neither gRPC nor HTTP/1. Access, TLS and the time to the first bytes are as for the others. */
 export interface PrefixedConnections {
   /** The first bytes of such a connection. The very first is at least 0x80, which no HTTP request starts with. */
   readonly prefix: Uint8Array;
@@ -92,13 +93,15 @@ const spareMs = 1_000;
 /** Rejects with `listenFailed`. */
 export async function createServer(world: World, options: ServerOptions): Promise<RpcServer> {
   const limits = { ...defaultLimits, ...options.limits };
-  const { prefixed } = options;
+  const { prefixed, access = {} } = options;
   const prefix = Buffer.from(prefixed?.prefix ?? []);
   if (prefixed !== undefined && (prefix[0] ?? 0) < 0x80) throw new RangeError("a prefix must begin with a byte that no HTTP begins with");
   const undecided = new Set<Duplex>();
   let onEmpty = () => {};
   let isClosing = false;
-  const answer: RequestListener = options.http ?? ((_request, response) => response.writeHead(404).end());
+  const guardOf = guards(world, access, options.http ?? ((_request, response) => response.writeHead(404).end()));
+  const httpGuards = new WeakMap<Duplex, Guard>();
+  const answer: RequestListener = (request, response) => httpGuards.get(request.socket)?.http(request, response);
   const http = httpServer(world, answer, limits, () => isClosing);
   const grpc = createGrpcServer(world, {
     routes: (options.services ?? []).flatMap(routesOf),
@@ -107,7 +110,6 @@ export async function createServer(world: World, options: ServerOptions): Promis
     callsMax: limits.callsMax,
     received: options.received ?? receivedBytes,
     unread: options.unread ?? answerRoom,
-    http: answer,
     requestsMax: limits.pipelinedMax,
     requestMs: limits.requestMs,
     headerBytesMax: Math.max(limits.headerBytesMax, grpcHeaderBytes),
@@ -115,7 +117,7 @@ export async function createServer(world: World, options: ServerOptions): Promis
   const open = new Set<Duplex>();
   const openPrefixed = new Set<Duplex>();
 
-  const onConnection = (connection: Duplex) => {
+  const onConnection = (connection: Duplex, peer: Peer) => {
     if (isClosing) return void connection.destroy();
     const isSpare = open.size - openPrefixed.size >= limits.connectionsMax;
     open.add(connection);
@@ -140,11 +142,14 @@ export async function createServer(world: World, options: ServerOptions): Promis
       connection.off("readable", onReadable);
       connection.off("end", onEnd);
       connection.unshift(first);
-      if (kind === "grpc") grpc.take(connection);
+      const guard = guardOf(peer);
+      if (kind === "grpc") grpc.take(connection, guard);
       else if (kind === "prefixed") {
+        if (guard.isRefused()) return void connection.destroy();
         openPrefixed.add(connection);
         prefixed?.onConnection(connection);
       } else {
+        httpGuards.set(connection, guard);
         http.emit("connection", connection as Socket);
         parseInPieces(connection);
       }
@@ -165,15 +170,13 @@ export async function createServer(world: World, options: ServerOptions): Promis
         port: options.port,
         connectionsMax: limits.connectionsMax + (prefixed === undefined ? 0 : (prefixed.connectionsMax ?? prefixedMax)),
         // gRPC clients insist on having h2 confirmed.
-        ...(options.tls === undefined
-          ? {}
-          : {
-              tls: {
-                ...options.tls,
-                alpn: ["h2", "http/1.1"],
-                onRefused: (reason, { address, port }) => world.log.warn("TLS connection refused", { reason, peer: `${address}:${port}` }),
-              },
-            }),
+        ...(access.tls && {
+          tls: {
+            ...access.tls,
+            alpn: ["h2", "http/1.1"],
+            onHandshakeError: (reason, { address, port }) => world.log.warn("TLS handshake failed", { reason, peer: `${address}:${port}` }),
+          },
+        }),
       },
       onConnection,
     )
@@ -203,6 +206,30 @@ export async function createServer(world: World, options: ServerOptions): Promis
       await listener.close();
     })());
   return { port: listener.port, close, [Symbol.asyncDispose]: () => close() };
+}
+
+/** Applies the access rule to the requests of a connection, and logs its first refusal. */
+function guards(world: World, access: AccessOptions, http: RequestListener): (peer: Peer) => Guard & { isRefused(): boolean } {
+  const callerOf = accessRule(access);
+  return (peer) => {
+    const caller = callerOf(peer);
+    let isLogged = false;
+    const logged = (error: Error | null) => {
+      if (error !== null && !isLogged) world.log.warn("a caller was refused", { peer: `${peer.address}:${peer.port}`, error });
+      isLogged ||= error !== null;
+      return error;
+    };
+    return {
+      isRefused: () => logged(caller.refusal) !== null,
+      refusalOf: (path) => logged(caller.refusalOfMethod(path)),
+      http: (request, response) => {
+        const error = logged(caller.refusalOfRequest(request));
+        if (error === null) return http(request, response);
+        response.writeHead(403, { "content-type": "text/plain; charset=utf-8", "x-content-type-options": "nosniff" });
+        response.end(`${error.message}\n`);
+      },
+    };
+  };
 }
 
 const preface = "PRI * HTTP/2.0";

@@ -1,5 +1,5 @@
 import { Duplex } from "node:stream";
-import type { Listener, Network, Random } from "@skein/base";
+import type { Listener, Network, Peer, Random } from "@skein/base";
 import type { VirtualClock } from "./virtual-clock.ts";
 import { systemError } from "./virtual-disk.ts";
 
@@ -16,7 +16,7 @@ export interface NetworkFaults {
 
 interface Listening {
   readonly node: string;
-  readonly accept: (stream: Duplex, peer: { address: string; port: number }) => void;
+  readonly accept: (stream: Duplex, peer: Peer) => void;
 }
 
 export class VirtualNetwork {
@@ -79,7 +79,7 @@ export class VirtualNetwork {
         const stream = { nodes: [node, listener.node] as const, ends };
         this.#streams.add(stream);
         for (const end of ends) end.once("close", () => this.#streams.delete(stream));
-        listener.accept(ends[1], { address: node, port: this.#nextPort++ });
+        listener.accept(ends[1], { address: node, port: this.#nextPort++, isLocal: node === listener.node, commonNames: null });
         return ends[0];
       },
       listen: async (options, accept): Promise<Listener> => {

@@ -1,16 +1,17 @@
-/** The World of a real process: the only file that touches Node's clock, randomness, disk, sockets and child processes. */
+/** The World of a real process: with its folder, the only code that touches Node's clock, randomness, disk, sockets and child processes. */
 import { spawn } from "node:child_process";
 import { randomBytes, randomFillSync } from "node:crypto";
 import { closeSync, openSync, writeSync } from "node:fs";
 import { type FileHandle, open, readdir, rename, rm, stat, statfs } from "node:fs/promises";
-import { connect as connectTcp, createServer, isIP, type Socket } from "node:net";
+import { connect as connectTcp, isIP, type Socket } from "node:net";
 import { dirname } from "node:path";
 import type { Duplex } from "node:stream";
-import { connect as connectTls, createServer as createTlsServer } from "node:tls";
+import { connect as connectTls } from "node:tls";
 import { type Random, randomFrom } from "../core/random.ts";
 import { type Logger, silentLogger } from "../logger.ts";
 import { openDirectFile } from "./direct-file.ts";
 import { makeFolder } from "./make-folder.ts";
+import { deadPeers, listen, tlsMaterial } from "./node-listener.ts";
 import type { Child, Clock, Disk, DiskFile, Faults, Network, Processes, SpawnOptions, World } from "./world.ts";
 
 export function nodeWorld(options: { readonly log?: Logger; readonly faults?: Faults } = {}): World {
@@ -177,9 +178,6 @@ export const nodeDisk: Disk = {
 const readAhead = ({ readAheadBytes }: { readonly readAheadBytes?: number }) =>
   readAheadBytes === undefined ? {} : { readableHighWaterMark: readAheadBytes };
 
-/** Detects a peer that vanished silently (power loss, a firewall dropping the connection) in about 20 s. */
-const deadPeers = { keepAlive: true, keepAliveInitialDelay: 10_000 } as const;
-
 const nodeNetwork: Network = {
   connect: (options) =>
     new Promise<Duplex>((resolve, reject) => {
@@ -224,76 +222,11 @@ const nodeNetwork: Network = {
       socket.once(options.tls === undefined ? "connect" : "secureConnect", () => finish(undefined));
     }),
 
-  listen: (options, onConnection) =>
-    new Promise((resolve, reject) => {
-      const open = new Set<Socket>();
-      const accept = (socket: Socket) => {
-        if (open.size >= (options.connectionsMax ?? 10_000)) return void socket.destroy();
-        open.add(socket);
-        socket.setNoDelay(true);
-        socket.once("close", () => open.delete(socket));
-        onConnection(socket, peerOf(socket));
-      };
-      const allowed = options.tls?.allowedCommonNames ?? [];
-      const server =
-        options.tls === undefined
-          ? createServer({ noDelay: true, ...deadPeers }, accept)
-          : createTlsServer(
-              {
-                ...tlsMaterial(options.tls),
-                ...deadPeers,
-                noDelay: true,
-                requestCert: options.tls.requestCert === true || allowed.length > 0,
-                rejectUnauthorized: true,
-                handshakeTimeout: tlsHandshakeMs,
-                ...(options.tls.alpn === undefined ? {} : { ALPNProtocols: [...options.tls.alpn] }),
-              },
-              (socket) => {
-                if (allowed.length === 0) return accept(socket);
-                const { CN } = socket.getPeerCertificate().subject ?? {};
-                const names = typeof CN === "string" ? [CN] : (CN ?? []);
-                if (names.some((name) => allowed.includes(name))) return accept(socket);
-                options.tls?.onRefused?.(`the certificate's common name ${JSON.stringify(names.join(","))} is not allowed`, peerOf(socket));
-                socket.on("error", () => {});
-                socket.destroy();
-              },
-            ).on("tlsClientError", (error, socket) => options.tls?.onRefused?.(error.message, peerOf(socket)));
-      server.once("error", reject);
-      server.listen(options.port, options.host, () => {
-        server.off("error", reject);
-        const address = server.address();
-        const close = () =>
-          new Promise<void>((done) => {
-            server.close(() => done());
-            for (const socket of open) socket.destroy();
-          });
-        resolve({
-          port: typeof address === "object" && address !== null ? address.port : options.port,
-          close,
-          [Symbol.asyncDispose]: close,
-        });
-      });
-    }),
+  listen,
 };
-
-/** How long a client may take for its handshake. */
-const tlsHandshakeMs = 10_000;
 
 function serverName(name: string): { readonly servername?: string } {
   return isIP(name) === 0 ? { servername: name } : {};
-}
-
-function peerOf(socket: Socket): { readonly address: string; readonly port: number } {
-  return { address: socket.remoteAddress ?? "", port: socket.remotePort ?? 0 };
-}
-
-function tlsMaterial(tls: { ca?: string | Uint8Array; cert?: string | Uint8Array; key?: string | Uint8Array }) {
-  const buffer = (data: string | Uint8Array) => (typeof data === "string" ? data : Buffer.from(data));
-  return {
-    ...(tls.ca === undefined ? {} : { ca: buffer(tls.ca) }),
-    ...(tls.cert === undefined ? {} : { cert: buffer(tls.cert) }),
-    ...(tls.key === undefined ? {} : { key: buffer(tls.key) }),
-  };
 }
 
 function startChild(command: string, args: readonly string[], options: SpawnOptions = {}) {

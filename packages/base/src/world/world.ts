@@ -110,21 +110,27 @@ export interface Network {
       readonly host: string;
       /** 0 takes a free one; see `Listener.port`. */
       readonly port: number;
+      /** Clients may then use TLS or not, and must speak first. None is refused: see `Peer.commonNames`. */
       readonly tls?: TlsFiles & {
-        /** Clients must show a certificate that `ca` signed. */
-        readonly requestCert?: boolean;
-        /** Common names that clients' certificates may have; implies `requestCert`. Empty: any. */
-        readonly allowedCommonNames?: readonly string[];
-        /** Called with the reason for each connection that is refused before `onConnection`. */
-        readonly onRefused?: (reason: string, peer: { readonly address: string; readonly port: number }) => void;
+        readonly onHandshakeError?: (reason: string, peer: Peer) => void;
         /** Protocols that are offered to clients which ask for one, best first: `h2`, `http/1.1`. */
         readonly alpn?: readonly string[];
       };
       /** Connections over this count are closed at once. Default 10 000. */
       readonly connectionsMax?: number;
     },
-    onConnection: (connection: Duplex, peer: { readonly address: string; readonly port: number }) => void,
+    onConnection: (connection: Duplex, peer: Peer) => void,
   ): Promise<Listener>;
+}
+
+/** The other end of an accepted connection. */
+export interface Peer {
+  readonly address: string;
+  readonly port: number;
+  /** It is on this machine. */
+  readonly isLocal: boolean;
+  /** Those of its certificate. Null unless it has shown one that the listener's CA signed. */
+  readonly commonNames: readonly string[] | null;
 }
 
 export interface Listener extends AsyncDisposable {

@@ -169,6 +169,7 @@ class Cluster implements RegionCluster {
             "--advertise-peer-urls",
             `${scheme}://${peer}`,
             ...(joinAddress === null ? ["--initial-cluster", initial] : ["--join", `${scheme}://${joinAddress}`]),
+            ...this.#accessFlags(),
             ...(pdConfig === undefined ? [] : ["--config", this.#file("pd.toml")]),
           ],
         ),
@@ -229,11 +230,17 @@ class Cluster implements RegionCluster {
       this.pdEndpoints.join(","),
       "--data-dir",
       dataFolder,
+      ...this.#accessFlags(),
       ...(labels.size === 0 ? [] : ["--labels", labelText(labels)]),
       ...(this.#options.storeConfig === undefined ? [] : ["--config", this.#file("tikv.toml")]),
     ]);
     this.stores.push(store);
     return store;
+  }
+
+  /** Hosts in namespaces are other machines to each other, on a network that only this machine is part of. */
+  #accessFlags(): string[] {
+    return this.network.subnet === null ? [] : ["--trusted-network"];
   }
 
   async addSqlServer(flags: readonly string[] = []): Promise<RegionProcess> {

@@ -1,5 +1,5 @@
 /** Adds the dashboard to a server's HTTP interface. Nothing of the page is loaded before the first request for it. */
-import type { IncomingMessage, RequestListener, ServerResponse } from "node:http";
+import type { RequestListener, ServerResponse } from "node:http";
 import { dashboardErrors } from "../errors.ts";
 import type { BuiltPage } from "./build-page.ts";
 
@@ -13,12 +13,11 @@ const assets = new Map([
 const policy =
   "default-src 'self'; img-src data:; base-uri 'none'; form-action 'none'; frame-ancestors 'none'; require-trusted-types-for 'script'";
 
-/** `part` is what the page shows first. Requests that the page does not answer go to `next`, unless another site sent a change. */
+/** `part` is what the page shows first. Requests that the page does not answer go to `next`. */
 export function withPage(part: "migration" | "regions", next: RequestListener): RequestListener {
   let page: Promise<BuiltPage> | undefined;
   return (request, response) => {
-    if (request.method !== "GET" && request.method !== "HEAD")
-      return isForeign(request) ? send(response, 403, "text/plain", dashboardErrors.otherOrigin([]).message) : next(request, response);
+    if (request.method !== "GET" && request.method !== "HEAD") return next(request, response);
     const [path = ""] = (request.url ?? "").split("?", 1);
     // Relative, so that it works below a proxy's prefix.
     if (path === "/dashboard") return void response.writeHead(302, { location: "dashboard/" }).end();
@@ -33,13 +32,6 @@ export function withPage(part: "migration" | "regions", next: RequestListener): 
       },
     );
   };
-}
-
-/** Browsers send Origin with every change, and Sec-Fetch-Site only over HTTPS or to localhost. Other clients send neither. */
-function isForeign({ headers }: IncomingMessage): boolean {
-  const site = headers["sec-fetch-site"];
-  if (site !== undefined) return site !== "same-origin" && site !== "none";
-  return headers.origin !== undefined && URL.parse(headers.origin)?.host !== (headers.host ?? headers[":authority"] ?? "");
 }
 
 function send(response: ServerResponse, status: number, type: string, body: string): void {

@@ -40,6 +40,8 @@ export function startViewer(world: World, settings: Settings, assetFolder: strin
   return createServer(world, {
     host: settings.host,
     port: settings.port,
+    // The viewer only reads metrics, and has a login of its own.
+    access: { isPublicPath: () => true },
     limits: { connectionsMax: 200 },
     http: (request, response) =>
       void answer(world.disk, settings, assetFolder, request)

@@ -42,6 +42,7 @@ const logKeys = {
   "ssl-cert": text(),
   "ssl-key": text(),
   "cert-allowed-cn": Type.Array(Type.String(), { default: [] }),
+  "trusted-network": Type.Boolean({ default: false }),
   // The output of TiDB DM's `config master` and `config worker` must be usable as a configuration file.
   "config-file": Type.Optional(Type.Unknown()),
   "ssl-ca-base64": Type.Optional(Type.Literal("")),
@@ -125,6 +126,7 @@ export interface MasterConfig {
   readonly openapi: boolean;
   readonly log: LogConfig;
   readonly tls: TlsPaths | null;
+  readonly isTrustedNetwork: boolean;
   /** As TOML, for `config master`. */
   readonly toml: string;
 }
@@ -140,6 +142,7 @@ export interface WorkerConfig {
   readonly redactInfoLog: boolean;
   readonly log: LogConfig;
   readonly tls: TlsPaths | null;
+  readonly isTrustedNetwork: boolean;
   readonly toml: string;
 }
 
@@ -161,6 +164,7 @@ const commonFlags: readonly FlagDefinition[] = [
   { name: "ssl-cert", kind: "text", help: "path of this node's certificate" },
   { name: "ssl-key", kind: "text", help: "path of this node's key" },
   { name: "cert-allowed-cn", kind: "list", help: "common names that may connect" },
+  { name: "trusted-network", kind: "boolean", help: "without TLS, serve callers on other machines too" },
   { name: "advertise-addr", kind: "text", help: "address to advertise, host:port" },
   { name: "name", kind: "text", help: "name of this member, unique in the cluster" },
   { name: "join", kind: "text", help: "comma-separated addresses of the masters; a worker waits until one answers" },
@@ -257,6 +261,7 @@ export function launchMaster(argv: readonly string[], context: LaunchContext): L
       openapi: shape.openapi || shape.experimental.openapi,
       log: logConfig(shape),
       tls,
+      isTrustedNetwork: shape["trusted-network"],
       toml: stringifyToml({ ...shape, name, "advertise-addr": advertise, "peer-urls": peerUrls, "advertise-peer-urls": advertisePeerUrls }),
     };
   });
@@ -284,6 +289,7 @@ export function launchWorker(argv: readonly string[], context: LaunchContext): L
       redactInfoLog: shape["redact-info-log"],
       log: logConfig(shape),
       tls: tlsPaths(shape, at, dmErrors.workerTls),
+      isTrustedNetwork: shape["trusted-network"],
       toml: stringifyToml({ ...shape, name, "advertise-addr": advertise }),
     };
   });

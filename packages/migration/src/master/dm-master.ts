@@ -182,7 +182,12 @@ class MasterProcess implements Master {
     this.#server = await createServer(this.#world, {
       host: host === "" ? "0.0.0.0" : host,
       port,
-      ...(tls === undefined ? {} : { tls: { ...tls, allowedCommonNames: config.tls?.certAllowedCn ?? [] } }),
+      access: {
+        tls,
+        allowedCommonNames: config.tls?.certAllowedCn,
+        isTrustedNetwork: config.isTrustedNetwork,
+        addresses: [config.masterAddr, config.advertiseAddr],
+      },
       services: [
         {
           service: masterWire,
@@ -397,6 +402,7 @@ function openStore(world: World, config: MasterConfig, tls: TlsFiles | undefined
     requestBytesMax: config.maxRequestBytes,
     tls: tls === undefined || config.tls === null ? null : { files: tls, ...config.tls },
     allowedCommonNames: config.tls?.certAllowedCn ?? [],
+    isTrustedNetwork: config.isTrustedNetwork,
     flags: {
       "auto-compaction-mode": config.autoCompactionMode,
       "auto-compaction-retention": config.autoCompactionRetention,

@@ -97,13 +97,13 @@ test("a master and a worker with certificates: they find each other; strangers a
   expect(seen).toContain('"stage": "free"');
 
   for (const client of [null, "stranger"] as const)
-    await expect(listMembers(address, client)).rejects.toSatisfy((error) => isRpcError(error, "unavailable"));
+    await expect(listMembers(address, client)).rejects.toSatisfy((error) => isRpcError(error, "unauthenticated"));
   expect(await dmctl(address, tlsFlags("stranger"), "list-member")).not.toContain('"result": true');
   expect(await dmctl(address, [], "list-member")).not.toContain('"result": true');
   await until("the master tells why", async () => (await logOf("m1")).includes('common name \\"stranger\\" is not allowed'));
 
   const ask = (identity: readonly string[]) =>
-    world.processes.run("curl", ["-sS", "--cacert", file("ca.pem"), ...identity, `https://127.0.0.1:${workerPort}/status`]);
+    world.processes.run("curl", ["-sSf", "--cacert", file("ca.pem"), ...identity, `https://127.0.0.1:${workerPort}/status`]);
   const allowed = await ask(["--cert", file("dm-master.pem"), "--key", file("dm-master.key")]);
   expect(allowed).toMatchObject({ code: 0 });
   expect((await ask(["--cert", file("stranger.pem"), "--key", file("stranger.key")])).code).not.toBe(0);
@@ -111,11 +111,11 @@ test("a master and a worker with certificates: they find each other; strangers a
   for (const name of ["m1", "w1"]) expect(await readFile(file(`${name}.out`), "utf8")).not.toMatch(/Warning/);
 }, 60_000);
 
-test("without allowed names a client needs the CA only, as upstream tools expect", async () => {
+test("without allowed names any certificate of the CA will do, and harmless reads need none", async () => {
   const address = `127.0.0.1:${await freePort(world)}`;
   start("dm-master", "m2", [...tlsFlags("dm-master"), "-master-addr", address, "-data-dir", file("m2")]);
-  await until("the master answers", () => listMembers(address, null));
-  expect(await dmctl(address, [`-ssl-ca=${file("ca.pem")}`], "list-member", "--master")).toContain('"result": true');
+  await until("the master answers", () => listMembers(address, "stranger"));
+  expect(await dmctl(address, [`-ssl-ca=${file("ca.pem")}`], "list-member", "--master")).toContain("code=62004");
   // curl and Prometheus agree on HTTP/2 where it is offered, as it is for gRPC.
   for (const [option, version] of [
     ["--http1.1", "1.1"],
@@ -124,7 +124,7 @@ test("without allowed names a client needs the CA only, as upstream tools expect
     for (const path of ["/status", "/metrics", "/apis/v1alpha1/members?master=true"]) {
       const form = ["-sS", option, "--cacert", file("ca.pem"), "-o", "/dev/null", "-w", "%{http_version} %{http_code}"];
       const answer = await world.processes.run("curl", [...form, `https://${address}${path}`]);
-      expect([path, answer.stdout]).toEqual([path, `${version} 200`]);
+      expect([path, answer.stdout]).toEqual([path, `${version} ${path.startsWith("/apis") ? 403 : 200}`]);
     }
 }, 60_000);
 

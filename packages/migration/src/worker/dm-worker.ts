@@ -44,6 +44,7 @@ export interface WorkerOptions {
   readonly tls?: TlsFiles;
   /** Common names of the clients that are served; empty: any. */
   readonly certAllowedCn?: readonly string[];
+  readonly isTrustedNetwork?: boolean;
   /** Its configuration as TOML, for `config worker`. */
   readonly configToml: string;
   readonly versionText: string;
@@ -117,7 +118,12 @@ class WorkerProcess implements Worker {
     this.#server = await createServer(this.#world, {
       host: options.host,
       port: options.port,
-      ...(options.tls === undefined ? {} : { tls: { ...options.tls, allowedCommonNames: options.certAllowedCn ?? [] } }),
+      access: {
+        tls: options.tls,
+        allowedCommonNames: options.certAllowedCn,
+        isTrustedNetwork: options.isTrustedNetwork,
+        addresses: [options.advertiseAddr],
+      },
       services: [
         {
           service: workerWire,

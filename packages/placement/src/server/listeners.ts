@@ -12,6 +12,11 @@ import { type HttpRoute, json } from "./http-routes.ts";
 
 type Served = Pick<Parameters<typeof createServer>[1], "services" | "http">;
 
+const publicPaths = new Set([
+  "/pd/ping",
+  ...["ping", "health", "version", "status", "replication_mode/status"].map((name) => `/pd/api/v1/${name}`),
+]);
+
 export interface Listeners extends AsyncDisposable {
   readonly port: number;
 }
@@ -24,7 +29,13 @@ export async function listen(world: World, config: PdConfig, tls: TlsFiles | und
     const server = await createServer(world, {
       host: hostname.replace(/^\[|\]$/g, ""),
       port: Number(port),
-      ...(tls === undefined ? {} : { tls: { ...tls, allowedCommonNames: config.tls?.certAllowedCn ?? [] } }),
+      access: {
+        tls,
+        allowedCommonNames: config.tls?.certAllowedCn,
+        isTrustedNetwork: config.isTrustedNetwork,
+        addresses: [...config.clientUrls, ...config.advertiseClientUrls],
+        isPublicPath: (path) => publicPaths.has(path),
+      },
       ...served,
       limits: { connectionsMax: 10_000, headerBytesMax: 64 * 1024 },
     });

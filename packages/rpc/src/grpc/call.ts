@@ -568,7 +568,7 @@ export function statusOf(error: unknown): { readonly code: number; readonly deta
 }
 
 /** Percent-encodes the percent sign and characters not allowed in headers. */
-function percentText(text: string): string {
+export function percentText(text: string): string {
   // oxlint-disable-next-line no-control-regex
   if (/^[\x20-\x24\x26-\x7e]*$/.test(text)) return text;
   let escaped = "";

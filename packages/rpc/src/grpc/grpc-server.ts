@@ -2,7 +2,7 @@
  * HTTP/2 connections: streams that say they are gRPC go to their routes, all others are plain HTTP requests.
  *
  *   stream ─┬─ content-type application/grpc… ─▶ `GrpcCall`
- *           └─ else ───────────────────────────▶ `http`, as a request and a response in the form of HTTP/1's
+ *           └─ else ───────────────────────────▶ `Guard.http`, as a request and a response in the form of HTTP/1's
  */
 import type { RequestListener } from "node:http";
 import {
@@ -17,10 +17,11 @@ import {
 import type { Socket } from "node:net";
 import type { Duplex } from "node:stream";
 import type { World } from "@skein/base";
+import { RpcError } from "../errors.ts";
 import type { Route } from "../service.ts";
 import type { AnswerRoom } from "./answer-room.ts";
 import type { ByteBudget } from "./byte-budget.ts";
-import { GrpcCall } from "./call.ts";
+import { GrpcCall, percentText } from "./call.ts";
 
 export interface GrpcServerOptions {
   readonly routes: readonly Route[];
@@ -29,7 +30,6 @@ export interface GrpcServerOptions {
   readonly callsMax: number;
   readonly received: ByteBudget;
   readonly unread: AnswerRoom;
-  readonly http: RequestListener;
   /** Concurrent plain HTTP requests per connection; more are refused. */
   readonly requestsMax: number;
   /** From a plain HTTP request's headers to the end of its body. */
@@ -37,8 +37,15 @@ export interface GrpcServerOptions {
   readonly headerBytesMax: number;
 }
 
+/** What the caller on one connection may do. */
+export interface Guard {
+  /** Why it may not call the method at this path, or null if it may. */
+  readonly refusalOf: (path: string) => Error | null;
+  readonly http: RequestListener;
+}
+
 export interface GrpcServer {
-  take(connection: Duplex): void;
+  take(connection: Duplex, guard: Guard): void;
   /** Takes no more calls; connections end with their last one. */
   drain(): void;
   /** Drops all connections. */
@@ -57,7 +64,7 @@ const abandonedPerSecondMax = 10_000;
 
 export function createGrpcServer(world: World, options: GrpcServerOptions): GrpcServer {
   const routes = new Map(options.routes.map((route) => [route.method.path, route]));
-  const sessions = new Map<ServerHttp2Session, { requests: number }>();
+  const sessions = new Set<ServerHttp2Session>();
   let isDraining = false;
   const server = createHttp2Server({
     maxSendHeaderBlockLength: Number.MAX_SAFE_INTEGER,
@@ -71,20 +78,28 @@ export function createGrpcServer(world: World, options: GrpcServerOptions): Grpc
       maxConcurrentStreams: options.callsPerConnectionMax,
     },
   });
-  server.on("session", (session) => {
-    sessions.set(session, { requests: 0 });
+  server.on("sessionError", () => {});
+  const serve = (session: ServerHttp2Session, guard: Guard) => {
+    const load = { requests: 0 };
+    sessions.add(session);
+    session.on("stream", (stream, headers, _flags, rawHeaders) => {
+      if (isGrpc(headers)) call(stream, headers, guard);
+      else answerHttp(stream, headers, rawHeaders, guard, load);
+    });
     session.once("close", () => sessions.delete(session));
     session.on("error", () => session.destroy());
     session.setLocalWindowSize(connectionWindowBytes);
     if (isDraining) session.close();
-  });
-  server.on("sessionError", () => {});
-  server.on("stream", (opened, headers, _flags, rawHeaders) => {
-    const stream = opened as ServerHttp2Stream;
-    if (isGrpc(headers)) return call(stream, headers);
+  };
+  const answerHttp = (
+    stream: ServerHttp2Stream,
+    headers: IncomingHttpHeaders,
+    rawHeaders: string[],
+    guard: Guard,
+    load: { requests: number },
+  ) => {
     stream.on("error", () => {});
-    const load = stream.session === undefined ? undefined : sessions.get(stream.session as ServerHttp2Session);
-    if (load === undefined || load.requests >= options.requestsMax) return stream.close(constants.NGHTTP2_REFUSED_STREAM);
+    if (stream.destroyed || load.requests >= options.requestsMax) return stream.close(constants.NGHTTP2_REFUSED_STREAM);
     load.requests++;
     const timer = world.clock.timer(options.requestMs, () => stream.close(constants.NGHTTP2_CANCEL));
     stream.once("end", () => timer.cancel());
@@ -96,33 +111,38 @@ export function createGrpcServer(world: World, options: GrpcServerOptions): Grpc
     const request = new Http2ServerRequest(stream, headers, {}, rawHeaders);
     const response = new Http2ServerResponse(stream);
     if (headers.expect?.toLowerCase() === "100-continue") response.writeContinue();
-    options.http(request as never, response as never);
-  });
+    guard.http(request as never, response as never);
+  };
 
   const around = { world, messageBytesMax: options.messageBytesMax, received: options.received, unread: options.unread };
   let underWay = 0;
   const ended = () => {
     underWay--;
   };
-  const call = (stream: ServerHttp2Stream, headers: IncomingHttpHeaders) => {
+  const call = (stream: ServerHttp2Stream, headers: IncomingHttpHeaders, guard: Guard) => {
     const path = String(headers[constants.HTTP2_HEADER_PATH]);
     const route = routes.get(path);
     const isFull = underWay >= options.callsMax;
-    if (route !== undefined && !isFull) {
+    const refusal = guard.refusalOf(path);
+    if (route !== undefined && !isFull && refusal === null) {
       underWay++;
       stream.once("close", ended);
       return new GrpcCall(around, stream, headers, route).start();
     }
     stream.on("error", () => {});
     if (stream.destroyed || stream.closed) return; // cancelled before it could be dispatched
+    const error =
+      refusal !== null
+        ? new RpcError("unauthenticated", refusal.message)
+        : isFull
+          ? new RpcError("resource_exhausted", `${underWay} calls are in progress, no more are taken`)
+          : new RpcError("unimplemented", `The server does not implement the method ${path}`);
     stream.respond(
       {
         [constants.HTTP2_HEADER_STATUS]: 200,
         [constants.HTTP2_HEADER_CONTENT_TYPE]: "application/grpc+proto",
-        "grpc-status": isFull ? 8 : 12,
-        "grpc-message": isFull
-          ? `${underWay} calls are in progress, no more are taken`
-          : `The server does not implement the method ${path}`,
+        "grpc-status": error.code,
+        "grpc-message": percentText(error.text),
       },
       { endStream: true },
     );
@@ -130,14 +150,19 @@ export function createGrpcServer(world: World, options: GrpcServerOptions): Grpc
   };
 
   return {
-    take: (connection) => void server.emit("connection", connection as Socket),
+    take: (connection, guard) => {
+      // Node creates the session during `emit`, so this listener sees that of this connection.
+      const onSession = (session: ServerHttp2Session) => serve(session, guard);
+      server.on("session", onSession).emit("connection", connection as Socket);
+      server.off("session", onSession);
+    },
     drain: () => {
       isDraining = true;
-      for (const session of sessions.keys()) session.close();
+      for (const session of sessions) session.close();
     },
     cut: () => {
       isDraining = true;
-      for (const session of sessions.keys()) session.destroy();
+      for (const session of sessions) session.destroy();
     },
   };
 }

@@ -34,9 +34,9 @@ export async function startTidbServer(world: World, config: Config, environment:
 
   const durations = statementDurations();
   const status: StatusSource = { service: null, metrics: (service) => [durations.registry, currentMetrics(service, environment)] };
-  const statusTls = clusterTls && { tls: { ...clusterTls, requestCert: true, allowedCommonNames: config.allowedCommonNames } };
+  const access = { tls: clusterTls, allowedCommonNames: config.allowedCommonNames, addresses: [host] };
   const { port: statusPort } = starting.use(
-    await createServer(world, { host: config.statusHost, port: config.statusPort, http: statusRoutes(status), ...statusTls }),
+    await createServer(world, { host: config.statusHost, port: config.statusPort, http: statusRoutes(status), access }),
   );
   const spillFolder = await makeSpillFolder(world, environment.temporaryFolder, `tidb-server-${host}-${statusPort}`);
   starting.defer(() => world.disk.remove(spillFolder, { recursive: true }));

@@ -54,6 +54,7 @@ const options = {
   pd: { type: "string", multiple: true },
   "pd-endpoints": { type: "string", multiple: true },
   labels: { type: "string", multiple: true },
+  "trusted-network": { type: "boolean" },
 } as const;
 
 export const helpText = `tikv-server: stores and replicates key-value data
@@ -70,6 +71,7 @@ Flags:
   -s, --data-dir <path>                  data folder, one per store (default ./)
       --labels <k=v,…>                   location of the store: zone=east,host=h1
       --capacity <size>                  disk space to use; 0 means the whole disk
+      --trusted-network                  without TLS, serve callers on other machines too
   -C, --config <path>                    configuration file (TOML); flags override it
       --config-check                     check the configuration and exit
       --print-sample-config              print all options with an effect, and their defaults, and exit
@@ -132,6 +134,7 @@ export function loadConfig(flags: Flags, readFile: (path: string) => string): Se
   override("storage.data-dir", flags["data-dir"], "--data-dir");
   override("log.level", flags["log-level"], "--log-level");
   override("log.file.filename", flags["log-file"], "--log-file");
+  override("security.trusted-network", flags["trusted-network"]?.toString(), "--trusted-network");
   override("raftstore.capacity", flags.capacity, "--capacity");
   const endpoints = [...(flags.pd ?? []), ...(flags["pd-endpoints"] ?? [])];
   if (endpoints.length > 0) override("pd.endpoints", endpoints.join(","), "--pd-endpoints");

@@ -134,6 +134,7 @@ export const keys: Readonly<Record<string, Key>> = {
   "security.cert-path": text(),
   "security.key-path": text(),
   "security.cert-allowed-cn": { kind: "list", value: [] },
+  "security.trusted-network": bool(false),
   "security.redact-info-log": idle({ kind: "redaction", value: false }),
   "security.encryption.data-encryption-method": word("plaintext", {
     words: ["plaintext", "aes128-ctr", "aes192-ctr", "aes256-ctr", "sm4-ctr"],

@@ -9,6 +9,7 @@ beforeAll(async () => {
   server = await startStatusServer(nodeWorld(), {
     host: "127.0.0.1",
     port: 0,
+    access: {},
     pages: {
       metrics: () => Promise.resolve({ type: "text/plain", body: "a 1\n" }),
       config: () => ({ log: { level } }),

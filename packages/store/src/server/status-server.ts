@@ -7,8 +7,8 @@
  */
 import type { IncomingMessage, ServerResponse } from "node:http";
 import { Session } from "node:inspector";
-import { isRecord, type LogLevel, logLevels, type TlsFiles, type World } from "@skein/base";
-import { createServer, type RpcServer } from "@skein/rpc";
+import { isRecord, type LogLevel, logLevels, type World } from "@skein/base";
+import { type AccessOptions, createServer, type RpcServer } from "@skein/rpc";
 
 export interface StatusPages {
   /** Prometheus text. */
@@ -28,7 +28,7 @@ const bodyBytesMax = 64 * 1024;
 
 export async function startStatusServer(
   world: World,
-  options: { readonly host: string; readonly port: number; readonly tls?: TlsFiles; readonly pages: StatusPages },
+  options: { readonly host: string; readonly port: number; readonly access: AccessOptions; readonly pages: StatusPages },
 ): Promise<RpcServer> {
   const { pages } = options;
   let isProfiling = false;
@@ -86,7 +86,7 @@ export async function startStatusServer(
   return createServer(world, {
     host: options.host,
     port: options.port,
-    ...(options.tls === undefined ? {} : { tls: options.tls }),
+    access: options.access,
     limits: { connectionsMax: 64, requestMs: (profileSecondsMax + 10) * 1000 },
     http: (request, response) => {
       answer(request, response).catch((error: unknown) => {

@@ -146,10 +146,16 @@ export async function startTikvServer(
   const metrics = metricsOf(world, parts, options.facts, startTimeS);
 
   // ── ports ──
+  const access = {
+    tls,
+    allowedCommonNames: config.tls?.allowedCommonNames,
+    isTrustedNetwork: config.flag("security.trusted-network"),
+    addresses: [config.advertiseAddr, config.advertiseStatusAddr],
+  };
   const server = await createServer(world, {
     host: listen.host,
     port: listen.port,
-    ...(tls === undefined ? {} : { tls: { ...tls, requestCert: true, allowedCommonNames: config.tls?.allowedCommonNames ?? [] } }),
+    access,
     // A firewall knows one port, and the rules for certificates are the same for clients and stores.
     prefixed: { prefix: peerPrefix, onConnection: (connection) => transport.accept(connection) },
     limits: {
@@ -176,7 +182,7 @@ export async function startTikvServer(
   const status =
     statusListen === null
       ? null
-      : stack.use(await startStatusServer(world, { ...statusListen, ...withTls, pages: statusPagesOf(world, parts, metrics) }));
+      : stack.use(await startStatusServer(world, { ...statusListen, access, pages: statusPagesOf(world, parts, metrics) }));
   ports = { client: server.port, status: status?.port ?? 0 };
 
   phase = "starting; waiting for a placement driver";

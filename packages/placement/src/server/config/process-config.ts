@@ -66,6 +66,7 @@ export interface PdConfig {
   readonly metricsAddr: string;
   readonly log: { readonly level: LogLevel; readonly file: string; readonly format: "text" | "json" };
   readonly tls: TlsPaths | null;
+  readonly isTrustedNetwork: boolean;
   readonly dynamic: DynamicConfig;
   /** Unknown keys in the file. */
   readonly undefinedItems: readonly string[];
@@ -97,6 +98,7 @@ export const pdFlags: readonly FlagDefinition[] = [
   { name: "metrics-addr", kind: "text", help: "ignored: metrics are served at /metrics on the client port" },
   { name: "L", kind: "text", help: "log level: debug, info, warn, error, fatal (default info)" },
   { name: "log-file", kind: "text", help: "log to this file instead of standard error" },
+  { name: "trusted-network", kind: "boolean", help: "without TLS, serve callers on other machines too" },
   { name: "cacert", kind: "text", help: "path of the CA certificates used to verify peers" },
   { name: "cert", kind: "text", help: "path of this member's certificate" },
   { name: "key", kind: "text", help: "path of this member's private key" },
@@ -253,6 +255,7 @@ function configOf(file: PdFile, flags: ParsedFlags["values"], env: { readonly ho
     metricsAddr: text("metrics-addr", "metric.address"),
     log: { level: logLevel, file: logFile, format: file.word("log.format", fileWords.logFormat) ?? "text" },
     tls: ca === "" ? null : { ca, cert, key, names, certAllowedCn: file.list("security.cert-allowed-cn") ?? [] },
+    isTrustedNetwork: (flags.get("trusted-network") ?? file.flag("security.trusted-network")) === true,
     dynamic: dynamicOf(file),
     undefinedItems: file.undefinedItems,
     hints: file.hints,

@@ -17,7 +17,7 @@ import type { StoreIdentity, StoreTransport, TransportHandlers } from "./transpo
 
 export interface TcpTransportOptions {
   /** A dedicated port; 0 picks a free one. Without it, connections from a shared port arrive through `accept`. */
-  readonly listen?: { readonly host: string; readonly port: number; readonly tls?: TlsFiles };
+  readonly listen?: { readonly host: string; readonly port: number };
   /** Where a store listens for others; null when it is not known. */
   readonly resolve: (storeId: number) => Promise<string | null>;
   /** Used for outgoing connections. */
@@ -111,15 +111,7 @@ class Transport implements TcpTransport {
     this.identity = identity;
     const { listen } = this.options;
     if (listen === undefined) return;
-    this.#listener = await this.world.network.listen(
-      {
-        host: listen.host,
-        port: listen.port,
-        connectionsMax: 1_000,
-        ...(listen.tls === undefined ? {} : { tls: { ...listen.tls, requestCert: true } }),
-      },
-      (stream) => this.accept(stream),
-    );
+    this.#listener = await this.world.network.listen({ ...listen, connectionsMax: 1_000 }, (stream) => this.accept(stream));
   }
 
   accept(stream: Duplex): void {
