@@ -120,9 +120,11 @@ export function stockClientSuite({ client, keys, rawChecks, txnChecks }: SuiteOp
       expect(done.kills).toBeGreaterThan(0);
     });
 
-    // runs last, because transactional clients cannot use regions that start at a plain key
+    // It runs last, because the standard transactional clients cannot scan across regions that start at a plain key.
     test("raw", async () => {
       const part = (name: string) => `raw-${keys}-${stamp}-${name}-00`;
+      // Only a region without transactions is split at plain keys.
+      await split(["raw", "rax"], false);
       await split(
         ["batch", "scan", "range"].flatMap((name) => [`${part(name)}15`, `${part(name)}3`]),
         true,

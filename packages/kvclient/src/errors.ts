@@ -86,14 +86,6 @@ export const kvErrors = {
     message: (what: string, text: string) => `the store refused ${what}: ${text}`,
     workaround: "See the store's log for details.",
   }),
-  notUserKey: define({
-    code: 73011,
-    class: "kvclient",
-    scope: "internal",
-    level: "high",
-    message: (key: Uint8Array) => `the boundary ${hex(key)} of a region is not an encoded key`,
-    workaround: "Use separate clusters for raw keys and transactions.",
-  }),
   closed: define({
     code: 73012,
     class: "kvclient",

@@ -59,7 +59,7 @@ export interface StoreHealth {
  * error. Errors are `kvErrors`, `pdClientErrors`, a signal's reason, or a TypeError or RangeError for an invalid argument.
  */
 export interface KvStoreClient extends AsyncDisposable {
-  /** Non-transactional keys. Do not mix them with transactions in one cluster. */
+  /** Non-transactional keys. They and the keys of transactions do not see each other. */
   raw(options?: RawOptions): RawClient;
   /** Begins a transaction at the current timestamp. The caller must `commit` or `rollback`. */
   begin(options?: TransactionOptions): Promise<Transaction>;

@@ -22,6 +22,16 @@ export const storeErrors = {
     (family: string, why: string) => `a record of the family ${family} cannot be read: ${why}`,
     "Check the disk, and rebuild the replica from its peers: `pd-ctl operator add remove-peer <region> <store>`.",
   ),
+  missingValue: txn(
+    72202,
+    (key: string, startTs: bigint) => `the value that transaction ${startTs} wrote to the key ${key} is missing`,
+    "Write the key again, or delete it. Before version 0.3.0, a raw deletion could remove such a value; otherwise check the disk.",
+  ),
+  reservedKey: txn(
+    72203,
+    (key: string) => `the raw key ${key} is reserved for the records of transactions`,
+    "Use another key, or write it in a transaction.",
+  ),
   badConfig: server(
     72301,
     (file: string, key: string, why: string) =>

@@ -2,7 +2,7 @@
 import { compareBytes, copyBytes, isInRange, type TlsFiles, type World } from "@skein/base";
 import type { PdClient, RegionInfo } from "@skein/placement/client";
 import type { metapb } from "@skein/placement/wire";
-import { decodeKey, encodeKey } from "@skein/store/wire";
+import { encodeKey, userKeyFrom } from "@skein/store/wire";
 import { type CachedRegion, type RegionFacts, RegionIndex } from "../core/region-index.ts";
 import { kvErrors } from "../errors.ts";
 import type { Patience } from "../patience.ts";
@@ -79,6 +79,7 @@ export class RegionCache {
   /** Updates the cache with the regions that a store reported. */
   learn(regions: readonly metapb.Region[], leaderStoreId: number): void {
     for (const region of regions) {
+      if (this.isEmpty(region.start_key, region.end_key)) continue;
       this.index.put(
         {
           id: region.id,
@@ -125,10 +126,12 @@ export class RegionCache {
 
   /** A boundary in the user's form. */
   userKey(boundary: Uint8Array): Uint8Array {
-    if (this.mode === "raw" || boundary.length === 0) return copyBytes(boundary);
-    const key = decodeKey(boundary);
-    if (key === null) throw kvErrors.notUserKey([boundary]);
-    return key;
+    return this.mode === "raw" ? copyBytes(boundary) : userKeyFrom(boundary);
+  }
+
+  /** Between two raw boundaries there may be no key of a transaction. Such a region is not cached. */
+  private isEmpty(start: Uint8Array, end: Uint8Array): boolean {
+    return end.length > 0 && compareBytes(this.userKey(start), this.userKey(end)) >= 0;
   }
 
   /** A user's key in the form of boundaries. */
@@ -168,16 +171,20 @@ export class RegionCache {
       // If the key is in a gap (only half of a split has been reported), the list starts after it. Using the first region would skip the
       // gap.
       const isThere = first !== undefined && compareBytes(first.meta.startKey, encoded) <= 0;
-      for (const region of regions.slice(isThere ? 1 : 0)) if (region.meta.peers.length > 0 && region.leader !== null) this.take(region);
+      for (const region of regions.slice(isThere ? 1 : 0)) {
+        const { peers, startKey, endKey } = region.meta;
+        if (peers.length > 0 && region.leader !== null && !this.isEmpty(startKey, endKey)) this.take(region);
+      }
       return isThere ? first : this.pd.getRegion(encoded);
     }
     if (key.length === 0) {
       // There is no greatest key, but 0xFF… sorts after any realistic one.
       return this.pd.getRegion(new Uint8Array(1024).fill(0xff));
     }
-    const holder = await this.pd.getRegion(encoded);
-    const startsThere = holder !== null && Buffer.compare(holder.meta.startKey, encoded) === 0;
-    return startsThere ? this.pd.getPrevRegion(encoded) : holder;
+    let holder = await this.pd.getRegion(encoded);
+    while (holder !== null && compareBytes(this.userKey(holder.meta.startKey), key) >= 0)
+      holder = await this.pd.getPrevRegion(holder.meta.startKey);
+    return holder;
   }
 
   private take({ meta, leader }: RegionInfo): CachedRegion {

@@ -1,9 +1,7 @@
 import type { BufferedEngine } from "../engine/buffered/buffered-engine.ts";
 import { spanOf } from "../engine/cached/page.ts";
 import type { PageCache } from "../engine/cached/page-cache.ts";
-import { decodeKey } from "../txn/core/keys.ts";
-import { lockForReader } from "../txn/core/read.ts";
-import { decodeLock } from "../txn/core/records.ts";
+import { isBlockingLock } from "./run-scan-job.ts";
 import type { ScanJob, ScanRunner } from "./scan-job.ts";
 
 /** Copying this much to the thread holds up the event loop for a few milliseconds. */
@@ -29,8 +27,5 @@ export function cachedScans(run: ScanRunner, cache: PageCache, engine: BufferedE
 /** Locks are in memory here, whereas the thread would have to walk over their tombstones. False if there are too many to tell. */
 async function hasNoBlockingLock(engine: BufferedEngine, { range, read }: ScanJob): Promise<boolean> {
   const locks = (await Array.fromAsync(engine.scan("lock", range, { limit: checkedLocksMax }))).flat();
-  return (
-    locks.length < checkedLocksMax &&
-    locks.every(({ key, value }) => lockForReader(decodeLock(value), decodeKey(key) ?? key, read) === "passes")
-  );
+  return locks.length < checkedLocksMax && !locks.some((pair) => isBlockingLock(pair, read));
 }

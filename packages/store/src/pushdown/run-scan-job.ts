@@ -2,9 +2,9 @@
 import { causeText, compareBytes, copyBytes, keyText } from "@skein/base";
 import { decodeScanTask, encodeScanOutput, handleColumnId, type RunningScan, type ScanTask, startScan } from "@skein/expression";
 import { type PackedPairs, pairAt, pairCount } from "../engine/cached/page.ts";
-import type { EngineReader, KeyRange } from "../engine/engine.ts";
+import type { EngineReader, KeyRange, Pair } from "../engine/engine.ts";
 import { isFenced } from "../txn/core/key-state.ts";
-import { decodeKey, encodeKey, keyOfVersion, versionKey } from "../txn/core/keys.ts";
+import { decodeKey, encodedLength, encodeKey, isEncodedKey, keyOfVersion, versionKey } from "../txn/core/keys.ts";
 import { lockForReader } from "../txn/core/read.ts";
 import { decodeLock, decodeWrite } from "../txn/core/records.ts";
 import { valueOf } from "../txn/reader.ts";
@@ -43,14 +43,20 @@ function rangeOfPages({ range, cached }: ScanJob): KeyRange | null {
   const page = cached?.hasMore === true ? cached.pages.findLast((each) => pairCount(each) > 0) : undefined;
   if (page === undefined) return null;
   const key = keyOfVersion(pairAt(page, pairCount(page) - 1).key);
-  return compareBytes(key, range.start) > 0 ? rangeBefore(range, key, false) : null;
+  return isEncodedKey(key) && compareBytes(key, range.start) > 0 ? rangeBefore(range, key, false) : null;
+}
+
+/** A raw key in the family of locks blocks nobody. */
+export function isBlockingLock({ key, value }: Pair, read: ScanJob["read"]): boolean {
+  const userKey = decodeKey(key);
+  return userKey !== null && lockForReader(decodeLock(value), userKey, read) !== "passes";
 }
 
 /** Null if no lock is in the way. */
 async function rangeBeforeLock(reader: EngineReader, { range, read, isUnlocked }: ScanJob, reverse: boolean): Promise<KeyRange | null> {
   if (isUnlocked === true) return null;
   for await (const block of reader.scan("lock", range, { reverse })) {
-    const blocking = block.find(({ key, value }) => lockForReader(decodeLock(value), decodeKey(key) ?? key, read) !== "passes");
+    const blocking = block.find((pair) => isBlockingLock(pair, read));
     if (blocking !== undefined) return rangeBefore(range, blocking.key, reverse);
   }
   return null;
@@ -114,6 +120,8 @@ class VersionWalk {
       const end = offsets[2 * index + 2] as number;
       const keyLength = recordAt - timestampBytes - keyAt;
       if (!this.#isCurrentKey(bytes, keyAt, keyLength)) {
+        // Other keys are raw.
+        if (keyLength <= 0 || encodedLength(bytes, keyAt, recordAt) !== keyLength) continue;
         this.#finishKey();
         if (this.#isFull()) return bytes.subarray(keyAt, keyAt + keyLength);
         this.#keyBlock = bytes;

@@ -1,20 +1,23 @@
 /** The raw requests of `tikvpb.Tikv`, whose region errors are thrown as `RegionError`. */
+
 import { type Clock, compareBytes, copyBytes, crc64, keyText } from "@skein/base";
 import type { Input } from "@skein/rpc";
-import type { EngineReader, KeyRange, Pair } from "../engine/engine.ts";
+import type { EngineReader, KeyRange } from "../engine/engine.ts";
+import { storeErrors } from "../errors.ts";
 import { type RegionContext, type RegionDescription, RegionError, type RegionKv, type RegionWrite } from "../region-kv.ts";
 import type { Leads } from "../txn/concurrency.ts";
-import { decodeKey, keyOfVersion, sameBytes, versionKey } from "../txn/core/keys.ts";
+import { sameBytes } from "../txn/core/keys.ts";
 import { removeRange } from "../txn/ranges.ts";
 import { after } from "../txn/reader.ts";
 import { type CommandContext, checkInRegion, checkWanted } from "../txn/scheduler.ts";
 import { answerBytesMax } from "../txn/transactions.ts";
 import type { kvrpcpb } from "../wire/index.ts";
 import { type RawValue, readExpiry, withExpiry } from "./core/expiry.ts";
+import { isTransactional, mayBeTransactional, type RawFamily } from "./ownership.ts";
 import { RawLatches } from "./raw-latches.ts";
 
 type Answer<T extends { readonly region_error: unknown }> = Omit<Input<T>, "region_error">;
-type RawFamily = "default" | "lock" | "write";
+type KeyWrite = Exclude<RegionWrite, { kind: "deleteRange" }>;
 type KvPair = Input<kvrpcpb.KvPair>;
 
 export interface RawKvOptions {
@@ -33,6 +36,8 @@ const keyBytesMax = 8 * 1024;
 const valueBytesMax = 8 * 1024 * 1024;
 /** The number of expired keys removed per cleanup step. */
 const cleanBatch = 256;
+/** The most keys that a short scan reads at once while it skips hidden ones. */
+const scanBatch = 4096;
 
 export class RawKv {
   readonly #kv: RegionKv;
@@ -57,7 +62,7 @@ export class RawKv {
     if (family === null) return { error: unknownFamily(request.cf) };
     using snapshot = await this.#kv.snapshot(context);
     checkInRegion(request.key, snapshot.region);
-    const found = this.#read(snapshot.reader, family, request.key);
+    const found = await this.#read(snapshot.reader, family, request.key);
     return found === null ? { not_found: true } : { value: found.value };
   }
 
@@ -69,7 +74,7 @@ export class RawKv {
     let bytes = 0;
     for (const key of request.keys) {
       checkInRegion(key, snapshot.region);
-      const found = this.#read(snapshot.reader, family, key);
+      const found = await this.#read(snapshot.reader, family, key);
       if (found === null) continue;
       pairs.push({ key, value: found.value });
       if ((bytes += key.length + found.value.length) > answerBytesMax) return { pairs: [failedPair(tooMuch)] };
@@ -82,7 +87,7 @@ export class RawKv {
     if (family === null) return { error: unknownFamily(request.cf) };
     using snapshot = await this.#kv.snapshot(context);
     checkInRegion(request.key, snapshot.region);
-    const found = this.#read(snapshot.reader, family, request.key);
+    const found = await this.#read(snapshot.reader, family, request.key);
     if (found === null) return { not_found: true };
     // Rounded up, so that 0 only ever means "never expires".
     return { ttl: found.endsAt === 0 ? 0 : Math.max(1, found.endsAt - Math.floor(this.#clock.nowMs() / 1000)) };
@@ -102,7 +107,7 @@ export class RawKv {
     if (family === null) return { error: unknownFamily(request.cf) };
     const { pairs, ttls } = request;
     if (ttls.length > 1 && ttls.length !== pairs.length) return { error: `got ${ttls.length} ttls for ${pairs.length} pairs` };
-    const writes: RegionWrite[] = [];
+    const writes: KeyWrite[] = [];
     for (const [index, { key, value }] of pairs.entries()) {
       const ttl = ttls.length > 1 ? (ttls[index] as number) : (ttls[0] ?? request.ttl);
       const refused = this.#refusal(key, value, ttl);
@@ -141,7 +146,12 @@ export class RawKv {
       if (endKey.length > 0 && (end.length === 0 || compareBytes(end, endKey) > 0))
         throw new RegionError({ kind: "keyNotInRegion", key: end, region: snapshot.region }, "the range ends beyond the region");
     }
-    await removeRange(this.#kv, context, family, { start, end });
+    await removeRange(this.#kv, context, {
+      family,
+      range: { start, end },
+      keysOnly: true,
+      deletionsOf: async ({ key }, reader) => ((await isTransactional(reader, family, key)) ? [] : [{ kind: "delete", family, key }]),
+    });
     return {};
   }
 
@@ -197,19 +207,27 @@ export class RawKv {
     if (limit === 0 || (end.length > 0 && compareBytes(start, end) >= 0)) return kvs;
     const keysOnly = request.key_only && !this.#enableTtl;
     let bytes = 0;
-    // Expired keys do not count towards the limit, so the engine can apply it only without TTL.
-    for await (const block of reader.scan(family, { start, end }, { reverse, keysOnly, ...(this.#enableTtl ? {} : { limit }) })) {
-      request.context.signal?.throwIfAborted();
-      for (const pair of block) {
-        const found = this.#live(pair.value);
-        if (found === null) continue;
-        const value = request.key_only ? noValue : found.value;
-        kvs.push({ key: pair.key, value });
-        if ((bytes += pairBytes + pair.key.length + value.length) > answerBytesMax) return null;
-        if (kvs.length === limit) return kvs;
+    // Expired and transactional keys do not count towards the limit, so the engine may have to be asked again.
+    for (let rest = { start, end }, asked = limit; ; asked = Math.min(4 * asked, Math.max(limit, scanBatch))) {
+      let count = 0;
+      let last: Uint8Array = noValue;
+      for await (const block of reader.scan(family, rest, { reverse, keysOnly, limit: asked })) {
+        request.context.signal?.throwIfAborted();
+        count += block.length;
+        for (const { key, value: stored } of block) {
+          last = key;
+          const found = this.#live(stored);
+          if (found === null || (mayBeTransactional(family, key) && (await isTransactional(reader, family, key)))) continue;
+          const value = request.key_only ? noValue : found.value;
+          kvs.push({ key, value });
+          if ((bytes += pairBytes + key.length + value.length) > answerBytesMax) return null;
+          if (kvs.length === limit) return kvs;
+        }
       }
+      // Nothing is before the empty key, and as an end it would mean no bound.
+      if (count < asked || (reverse && last.length === 0)) return kvs;
+      rest = reverse ? { start, end: last } : { start: after(last), end };
     }
-    return kvs;
   }
 
   async compareAndSwap(request: kvrpcpb.RawCASRequest, context: RegionContext): Promise<Answer<kvrpcpb.RawCASResponse>> {
@@ -224,7 +242,8 @@ export class RawKv {
         using snapshot = await this.#kv.snapshot(context);
         checkInRegion(key, snapshot.region);
         ({ term } = snapshot);
-        previous = this.#read(snapshot.reader, family as RawFamily, key);
+        if (await isReserved(snapshot.reader, family as RawFamily, key)) return { error: reserved(key) };
+        previous = await this.#read(snapshot.reader, family as RawFamily, key);
       }
       const is =
         previous === null ? request.previous_not_exist : !request.previous_not_exist && sameBytes(previous.value, request.previous_value);
@@ -257,6 +276,7 @@ export class RawKv {
         for (const pair of block) {
           const found = this.#live(pair.value);
           if (found === null) continue;
+          if (mayBeTransactional("default", pair.key) && (await isTransactional(snapshot.reader, "default", pair.key))) continue;
           checksum ^= crc64(pair.key, found.value);
           count++;
           bytes += pair.key.length + found.value.length;
@@ -266,10 +286,7 @@ export class RawKv {
     return { checksum, total_kvs: count, total_bytes: bytes };
   }
 
-  /**
-   * Deletes a region's expired keys and returns their count. Transactional values in the same family are recognised by their records and
-   * kept.
-   */
+  /** Deletes a region's expired keys and returns their count. */
   async clean(context: RegionContext): Promise<number> {
     if (!this.#enableTtl) return 0;
     let removed = 0;
@@ -293,7 +310,7 @@ export class RawKv {
     for await (const block of reader.scan(family, { start, end: region.endKey })) {
       context.signal?.throwIfAborted();
       for (const pair of block) {
-        if (this.#live(pair.value) !== null || (await isTransactional(reader, family, pair))) continue;
+        if (this.#live(pair.value) !== null || (await isTransactional(reader, family, pair.key))) continue;
         keys.push(copyBytes(pair.key));
         if (keys.length === cleanBatch) return { keys, next: after(pair.key) };
       }
@@ -315,9 +332,11 @@ export class RawKv {
     });
   }
 
-  #read(reader: EngineReader, family: RawFamily, key: Uint8Array): RawValue | null {
+  #read(reader: EngineReader, family: RawFamily, key: Uint8Array): Promise<RawValue | null> | RawValue | null {
     const stored = reader.get(family, key);
-    return stored === null ? null : this.#live(stored);
+    if (stored === null) return null;
+    if (!mayBeTransactional(family, key)) return this.#live(stored);
+    return isTransactional(reader, family, key).then((isHidden) => (isHidden ? null : this.#live(stored)));
   }
   #live(stored: Uint8Array): RawValue | null {
     return this.#enableTtl ? readExpiry(stored, this.#clock.nowMs()) : { value: stored, endsAt: 0 };
@@ -349,11 +368,24 @@ export class RawKv {
     return snapshot.term;
   }
 
-  async #write(context: CommandContext, writes: readonly RegionWrite[], alone: boolean): Promise<{ readonly error?: string }> {
+  /** Refuses a put to a key of transactions, and leaves out a deletion of one, since no raw key of that name exists. */
+  async #allowed(context: RegionContext, writes: readonly KeyWrite[]): Promise<KeyWrite[] | { readonly error: string }> {
+    using snapshot = await this.#kv.snapshot(context);
+    const allowed: KeyWrite[] = [];
+    for (const write of writes) {
+      const { kind, family, key } = write;
+      checkInRegion(key, snapshot.region);
+      if (kind === "put" && (await isReserved(snapshot.reader, family, key))) return { error: reserved(key) };
+      if (kind === "put" || !(await isTransactional(snapshot.reader, family, key))) allowed.push(write);
+    }
+    return allowed;
+  }
+
+  async #write(context: CommandContext, writes: readonly KeyWrite[], alone: boolean): Promise<{ readonly error?: string }> {
     if (writes.length === 0) return {};
     if (this.#writes >= this.#writesMax)
       throw new RegionError({ kind: "serverIsBusy", reason: "too many raw writes are in progress", backoffMs: 0 }, "busy");
-    const names = writes.map((write) => write.family + keyText(write.kind === "deleteRange" ? write.start : write.key));
+    const names = writes.map((write) => write.family + keyText(write.key));
     // Always acquired in the same order, to avoid deadlock.
     const unique = names.length === 1 ? names : [...new Set(names)].sort();
     this.#writes++;
@@ -366,9 +398,11 @@ export class RawKv {
         if (ready !== null) await ready;
         held++;
       }
+      const allowed = writes.some(({ family, key }) => mayBeTransactional(family, key)) ? await this.#allowed(context, writes) : writes;
+      if ("error" in allowed) return allowed;
       checkWanted(context, this.#nowMs);
       try {
-        await this.#kv.write(context, term, writes);
+        if (allowed.length > 0) await this.#kv.write(context, term, allowed);
         return {};
       } catch (error) {
         // Only the client may retry: it may have given up and written something newer.
@@ -382,15 +416,11 @@ export class RawKv {
   }
 }
 
-/** Whether the pair is a value or a record of a transaction. */
-async function isTransactional(reader: EngineReader, family: RawFamily, { key }: Pair): Promise<boolean> {
-  const userKey = keyOfVersion(key);
-  if (decodeKey(userKey) === null) return false;
-  if (family === "write" || reader.get("lock", userKey) !== null) return true;
-  for await (const block of reader.scan("write", { start: userKey, end: versionKey(userKey, 0n) }, { limit: 1, keysOnly: true }))
-    if (block.length > 0) return true;
-  return false;
+/** Outside of `default`, transactions read whatever lies where their records can be, so those keys are reserved in advance. */
+async function isReserved(reader: EngineReader, family: RawFamily, key: Uint8Array): Promise<boolean> {
+  return family === "default" ? isTransactional(reader, family, key) : mayBeTransactional(family, key);
 }
+const reserved = (key: Uint8Array): string => storeErrors.reservedKey([key.toHex()]).message;
 
 function familyOf(cf: string): RawFamily | null {
   if (cf === "" || cf === "default") return "default";

@@ -3,7 +3,7 @@ import type { EngineReader } from "../engine/engine.ts";
 import { type GarbageWalk, garbageWalk, stepGarbage } from "./core/gc.ts";
 import type { Changes, KeyState, Version } from "./core/key-state.ts";
 import { behind, timestampOf, versionKey } from "./core/keys.ts";
-import { decodeWrite } from "./core/records.ts";
+import { decodeWrite, hasLongValue } from "./core/records.ts";
 
 /** How far a key has been collected. Earlier decisions stay valid, as nothing commits below a safe point. */
 export interface GarbagePlace {
@@ -26,7 +26,7 @@ export async function collectKey(
   const remove = ({ commitTs, write }: Version) => {
     changes.deleteWrite(state, commitTs);
     bytes += versionBytes;
-    if (write.kind === "put" && write.shortValue === null) {
+    if (hasLongValue(write)) {
       changes.deleteValue(state, write.startTs);
       bytes += versionBytes;
     }

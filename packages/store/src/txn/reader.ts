@@ -2,12 +2,14 @@
  * Reads key states for actions, and values as of a timestamp, from a snapshot. A point read is one synchronous lookup in `lock` and one
  * seek in `write`.
  */
+
 import { compareBytes } from "@skein/base";
 import type { Input } from "@skein/rpc";
 import type { EngineReader, Pair } from "../engine/engine.ts";
+import { storeErrors } from "../errors.ts";
 import type { kvrpcpb } from "../wire/index.ts";
 import { isFenced, type KeyError, type KeyState, type Version } from "./core/key-state.ts";
-import { behind, encodeKey, maxTs, sameBytes, timestampOf, versionKey } from "./core/keys.ts";
+import { behind, decodeKey, encodeKey, maxTs, sameBytes, timestampOf, versionKey } from "./core/keys.ts";
 import { blockedBy, lockForReader, newerError, type ReadOptions } from "./core/read.ts";
 import { decodeLock, decodeWrite, type Lock } from "./core/records.ts";
 
@@ -95,8 +97,9 @@ export function valueOf(
   write: { readonly startTs: bigint; readonly shortValue: Uint8Array | null },
 ): Uint8Array {
   if (write.shortValue !== null) return write.shortValue;
-  // A put whose value is missing would be damage; an empty value is short.
-  return reader.get("default", versionKey(key, write.startTs)) ?? new Uint8Array(0);
+  const value = reader.get("default", versionKey(key, write.startTs));
+  if (value === null) throw storeErrors.missingValue([(decodeKey(key) ?? key).toHex(), write.startTs]);
+  return value;
 }
 
 export interface Read {

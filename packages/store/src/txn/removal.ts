@@ -1,15 +1,16 @@
 /** Non-transactional deletes: key ranges and obsolete versions. */
 import { compareBytes, copyBytes } from "@skein/base";
+import type { KeyRange, Pair } from "../engine/engine.ts";
 import { type RegionContext, RegionError, type RegionKv } from "../region-kv.ts";
 import type { kvrpcpb } from "../wire/index.ts";
 import type { Leads } from "./concurrency.ts";
 import { garbageWalk, stepGarbage } from "./core/gc.ts";
 import { abort } from "./core/key-state.ts";
-import { behind, decodeKey, keyOfVersion, sameBytes, timestampOf } from "./core/keys.ts";
-import { decodeWrite } from "./core/records.ts";
+import { behind, decodeKey, isEncodedKey, isVersionKey, keyOfVersion, sameBytes, timestampOf, versionKey } from "./core/keys.ts";
+import { decodeLock, decodeWrite, hasLongValue, type Lock, type Write } from "./core/records.ts";
 import { collectKey, type GarbagePlace } from "./garbage.ts";
 import { type Answer, type KeyCommands, keysOf } from "./key-commands.ts";
-import { clip, deleteBatch, encodedRange, removeRange } from "./ranges.ts";
+import { clip, type Deletion, deleteBatch, encodedRange, endsBeyond, removeRange } from "./ranges.ts";
 import type { RecentWrites } from "./recent-writes.ts";
 import { checkInRegion } from "./scheduler.ts";
 
@@ -53,23 +54,29 @@ export class Removal {
       return isEmpty ? {} : { error: "invalid delete range command: the end key is required and must be after the start key" };
     }
     if (request.notify_only) return {};
-    const range = encodedRange(request.start_key, request.end_key);
+    const wanted = encodedRange(request.start_key, request.end_key);
+    let range: KeyRange;
     {
       using snapshot = await this.#options.kv.snapshot(context);
-      checkInRegion(range.start, snapshot.region);
-      const { endKey } = snapshot.region;
-      if (endKey.length > 0 && compareBytes(range.end, endKey) > 0)
-        throw new RegionError(
-          { kind: "keyNotInRegion", key: request.end_key, region: snapshot.region },
-          "the range ends beyond the region",
-        );
+      const { region } = snapshot;
+      checkInRegion(wanted.start, region);
+      if (endsBeyond(wanted, region))
+        throw new RegionError({ kind: "keyNotInRegion", key: request.end_key, region }, "the range ends beyond the region");
+      range = clip(wanted, region);
     }
-    try {
-      for (const family of ["lock", "write", "default"] as const) await removeRange(this.#options.kv, context, family, range);
-    } finally {
-      this.#options.recent.forgetAll();
-    }
+    await this.#removeVersions(context, range);
     return {};
+  }
+
+  /** A long value is deleted with the record that refers to it. Everything else in its family is raw, and stays. */
+  async #removeVersions(context: RegionContext, range: KeyRange): Promise<void> {
+    const { kv, recent } = this.#options;
+    try {
+      await removeRange(kv, context, { family: "lock", range, keysOnly: false, deletionsOf: deletionsOfLock });
+      await removeRange(kv, context, { family: "write", range, keysOnly: false, deletionsOf: deletionsOfVersion });
+    } finally {
+      recent.forgetAll();
+    }
   }
 
   /**
@@ -83,13 +90,7 @@ export class Removal {
     for (const region of this.#options.leads.regions()) {
       const range = clip(wanted, region);
       if (range.end.length > 0 && compareBytes(range.start, range.end) >= 0) continue;
-      try {
-        await this.#onLed(region.id, async (context) => {
-          for (const family of ["lock", "write", "default"] as const) await removeRange(this.#options.kv, context, family, range);
-        });
-      } finally {
-        this.#options.recent.forgetAll();
-      }
+      await this.#onLed(region.id, (context) => this.#removeVersions(context, range));
     }
     return {};
   }
@@ -221,4 +222,16 @@ export class Removal {
       }
     }
   }
+}
+
+function deletionsOfLock({ key, value }: Pair): Deletion[] {
+  return isEncodedKey(key) ? [{ kind: "delete", family: "lock", key }, ...deletionOfValue(key, decodeLock(value))] : [];
+}
+
+function deletionsOfVersion({ key, value }: Pair): Deletion[] {
+  return isVersionKey(key) ? [{ kind: "delete", family: "write", key }, ...deletionOfValue(keyOfVersion(key), decodeWrite(value))] : [];
+}
+
+function deletionOfValue(key: Uint8Array, record: Lock | Write): Deletion[] {
+  return hasLongValue(record) ? [{ kind: "delete", family: "default", key: versionKey(key, record.startTs) }] : [];
 }

@@ -2,7 +2,7 @@
 import { compareBytes, copyBytes } from "@skein/base";
 import type { EngineReader, KeyRange, Pair } from "../engine/engine.ts";
 import { isFenced, type KeyError, type LockInfo, lockInfoOf, type Version } from "./core/key-state.ts";
-import { behind, decodeKey, isSameKey, keyOfVersion, timestampOf, versionKey } from "./core/keys.ts";
+import { behind, decodeKey, isEncodedKey, isSameKey, isVersionKey, keyOfVersion, timestampOf, versionKey } from "./core/keys.ts";
 import { blockedBy, lockForReader, newerError, type ReadOptions } from "./core/read.ts";
 import { decodeLock, decodeWrite, type Lock } from "./core/records.ts";
 import { type KvPair, newestTs, valueOf } from "./reader.ts";
@@ -94,13 +94,15 @@ interface HeldWrite extends Version {
   readonly key: Uint8Array;
 }
 
-/** Pairs one by one out of blocks. */
+/** The records of transactions, one by one out of blocks. Raw keys between them are skipped. */
 class PairCursor {
   readonly #blocks: AsyncIterator<readonly Pair[]>;
+  readonly #isRecord: (key: Uint8Array) => boolean;
   #block: readonly Pair[] = [];
   #at = 0;
 
-  constructor(blocks: AsyncIterable<readonly Pair[]>) {
+  constructor(blocks: AsyncIterable<readonly Pair[]>, isRecord: (key: Uint8Array) => boolean) {
+    this.#isRecord = isRecord;
     this.#blocks = blocks[Symbol.asyncIterator]();
   }
   /** Undefined when the next block has to be fetched. */
@@ -116,7 +118,7 @@ class PairCursor {
   async fetch(): Promise<boolean> {
     const next = await this.#blocks.next();
     if (next.done === true) return false;
-    this.#block = next.value;
+    this.#block = next.value.filter(({ key }) => this.#isRecord(key));
     this.#at = 0;
     return true;
   }
@@ -129,7 +131,7 @@ class LockCursor {
   readonly #pairs: PairCursor;
   readonly #options: ReadOptions;
   constructor(reader: EngineReader, request: ScanRequest) {
-    this.#pairs = new PairCursor(reader.scan("lock", request.range, { reverse: request.reverse }));
+    this.#pairs = new PairCursor(reader.scan("lock", request.range, { reverse: request.reverse }), isEncodedKey);
     this.#options = request;
   }
   async next(): Promise<HeldLock | null> {
@@ -167,7 +169,7 @@ class WriteCursor {
   }
 
   #open(range: KeyRange): PairCursor {
-    return new PairCursor(this.#reader.scan("write", range, { reverse: this.#request.reverse }));
+    return new PairCursor(this.#reader.scan("write", range, { reverse: this.#request.reverse }), isVersionKey);
   }
   async #pair(): Promise<Pair | null> {
     if (this.#ahead !== null) {

@@ -5,6 +5,7 @@ import type { RegionContext, RegionKv } from "../region-kv.ts";
 import type { kvrpcpb } from "../wire/index.ts";
 import type { KeyState } from "./core/key-state.ts";
 import { encodeKey } from "./core/keys.ts";
+import { hasLongValue } from "./core/records.ts";
 import type { Answer } from "./key-commands.ts";
 import { loadAllVersions, lockOf, valueOf } from "./reader.ts";
 import { checkInRegion } from "./scheduler.ts";
@@ -50,7 +51,7 @@ export async function mvccByKey(
         gc_fence: write.gcFence ?? 0n,
       })),
       values: versions
-        .filter(({ write }) => write.kind === "put" && write.shortValue === null)
+        .filter(({ write }) => hasLongValue(write))
         .map(({ write }) => ({ start_ts: write.startTs, value: valueOf(snapshot.reader, state.key, write) })),
     },
   };

@@ -14,7 +14,7 @@ import { type Answer, KeyCommands, keysOf, nothing } from "./key-commands.ts";
 import { type DeadlockDetector, LockWaits } from "./lock-wait.ts";
 import { PessimisticLocks } from "./pessimistic-locks.ts";
 import { invalidTimestamp, Present } from "./present.ts";
-import { clip, encodedRange } from "./ranges.ts";
+import { clip, encodedRange, endsBeyond } from "./ranges.ts";
 import { get, getMany, type KnownVersions, type KvPair, loadVersions, loadVersionsOf } from "./reader.ts";
 import { RecentWrites } from "./recent-writes.ts";
 import { Removal, SafePoint } from "./removal.ts";
@@ -143,7 +143,7 @@ export class Transactions {
     if (request.reverse) {
       if (range.end.length > 0 && region.startKey.length > 0 && compareBytes(range.end, region.startKey) < 0)
         checkInRegion(range.end, region);
-      if (region.endKey.length > 0 && (range.end.length === 0 || compareBytes(range.end, region.endKey) > 0))
+      if (endsBeyond(range, region))
         throw new RegionError({ kind: "keyNotInRegion", key: request.start_key, region }, "the scan starts beyond the region");
     } else checkInRegion(range.start, region);
     const clipped = clip(range, region);

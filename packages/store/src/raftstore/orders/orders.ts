@@ -12,7 +12,7 @@ import type { Replicas } from "../state/replicas.ts";
 import type { Runtime } from "../state/runtime.ts";
 import type { Sleep } from "../turn/sleep.ts";
 import type { Turn } from "../turn/turn.ts";
-import { boundaryOf } from "./split-check.ts";
+import { boundariesAt } from "./split-check.ts";
 
 interface Uses {
   readonly runtime: Runtime;
@@ -73,17 +73,13 @@ export class Orders {
 
   /** Splits at `keys`, with ids from the placement driver. Returns the resulting regions in key order. */
   async split(regionId: number, keys: readonly Uint8Array[]): Promise<RegionDescription[]> {
-    const { replicas, pd } = this.#uses;
+    const { runtime, replicas, pd } = this.#uses;
     const peer = replicas.leading(regionId);
     const { region } = peer;
     for (const key of keys)
       if (!containsKey(region, key) || compareBytes(region.startKey, key) === 0)
         throw new RegionError({ kind: "keyNotInRegion", key, region }, `a split key is outside region ${regionId}`);
-    const sorted = keys
-      // A boundary with a timestamp would divide the versions of one key between regions.
-      .map((key) => boundaryOf("write", key))
-      .sort(compareBytes)
-      .filter((key, i, all) => compareBytes(all[i - 1] ?? region.startKey, key) < 0 && compareBytes(region.startKey, key) < 0);
+    const sorted = await boundariesAt(runtime.engine, region, keys);
     if (sorted.length === 0) return [region];
     const parts = await pd.askBatchSplit(region, sorted.length);
     const epoch = epochOf(region);

@@ -1,7 +1,10 @@
 /** How large a region is, and where it would be split. */
+
 import { compareBytes, copyBytes } from "@skein/base";
 import type { EngineReader, Family } from "../../engine/engine.ts";
-import { type Region } from "../core/region.ts";
+import { encodedLength, encodeKey, isEncodedKey, isVersionKey, userKeyFrom } from "../../txn/core/keys.ts";
+import { after } from "../../txn/reader.ts";
+import { containsKey, type Region } from "../core/region.ts";
 
 export interface Measure {
   readonly bytes: number;
@@ -47,33 +50,44 @@ export async function measureRegion(reader: EngineReader, region: Region, steps:
       since += key.length + value.length;
       keysSince++;
       if (since < stepBytes && keysSince < steps.keys) continue;
-      const boundary = boundaryOf(family, key);
+      const boundary = boundaryOf(key);
       const last = boundaries.at(-1) ?? region.startKey;
       if (compareBytes(boundary, last) <= 0) continue; // still the versions of one row
       boundaries.push(copyBytes(boundary));
       since = 0;
       keysSince = 0;
     }
+  // A single row at the start of a region must not keep the raw keys behind it from being split.
+  if (boundaries.length === 0 && family === "write" && isEncodedKey(region.startKey) && (sizes.get("default") ?? 0) > bytes / 2) {
+    const behindRow = encodeKey(after(userKeyFrom(region.startKey)));
+    if (containsKey(region, behindRow)) boundaries.push(behindRow);
+  }
   return { bytes, keys, boundaries, rest: Math.max(since / stepBytes, keysSince / steps.keys) };
 }
 
-const timestampBytes = 8;
-
-/** A key up to its timestamp: the versions of a row stay together. Keys that are not in the form of transactions stay as they are. */
-export function boundaryOf(family: Family, key: Uint8Array): Uint8Array {
-  if (family === "lock") return key;
-  const length = key.length - timestampBytes;
-  return length > 0 && isMemcomparable(key, length) ? key.subarray(0, length) : key;
+/** A key without what follows an encoded key: the lock and the versions of a row stay together. Other keys stay as they are. */
+function boundaryOf(key: Uint8Array): Uint8Array {
+  return key.subarray(0, encodedLength(key) || key.length);
 }
 
-/** Groups of eight bytes, each followed by a marker: 255 if more follow, 247 … 254 for the last, which is zero-padded. */
-function isMemcomparable(key: Uint8Array, length: number): boolean {
-  if (length % 9 !== 0) return false;
-  for (let at = 8; at < length; at += 9) {
-    const marker = key[at] as number;
-    const isLast = at === length - 1;
-    if (isLast !== marker < 255 || marker < 247) return false;
-    if (isLast) for (let pad = at - (255 - marker); pad < at; pad++) if (key[pad] !== 0) return false;
-  }
-  return true;
+/**
+ * The boundaries for a split at `keys`, ascending and inside of the region. The standard transactional clients cannot use a region whose
+ * boundary is no encoded key, so in a region with their data, a raw key is replaced by the next encoded one.
+ */
+export async function boundariesAt(reader: EngineReader, region: Region, keys: readonly Uint8Array[]): Promise<Uint8Array[]> {
+  const asked = keys.map(boundaryOf);
+  const mustEncode = !asked.every(isEncodedKey) && (await hasTransactions(reader, region));
+  // Those clients would take an encoded empty key for the end of all keys.
+  const userKeys = asked.map(userKeyFrom).filter((key) => key.length > 0);
+  return (mustEncode ? userKeys.map(encodeKey) : asked)
+    .sort(compareBytes)
+    .filter((key, i, all) => compareBytes(all[i - 1] ?? region.startKey, key) < 0 && compareBytes(region.startKey, key) < 0)
+    .filter((key) => containsKey(region, key));
+}
+
+async function hasTransactions(reader: EngineReader, { startKey: start, endKey: end }: Region): Promise<boolean> {
+  for (const family of ["write", "lock"] as const)
+    for await (const block of reader.scan(family, { start, end }, { keysOnly: true }))
+      if (block.some(({ key }) => (family === "lock" ? isEncodedKey(key) : isVersionKey(key)))) return true;
+  return false;
 }

@@ -48,3 +48,19 @@ test("S10: a split requested between versions of a key is moved before them", as
   await cluster.until("it is led", () => cluster.leader(ofKey)?.peer.hasAppliedOwnTerm === true);
   expect(await cluster.sim.complete(store.split(ofKey, [versionKey(rowOf("k"), 7n)]))).toMatchObject([{ id: ofKey }]);
 });
+
+test("a region with the data of transactions is split only at keys that their clients can decode", async () => {
+  const cluster = new StoreCluster({ seed: 1, stores: 1 });
+  await cluster.start(1);
+  const { id } = cluster.pd.firstRegion as Region;
+  await cluster.until("it leads", () => cluster.leader(id)?.peer.hasAppliedOwnTerm === true);
+  const store = cluster.leader(id)?.store as RaftStore;
+  const context = { regionId: id, confVer: 0, version: 0, peerId: 0, storeId: 0, replicaRead: false, ...store.peers.get(id)?.region };
+  using snapshot = await cluster.sim.complete(store.snapshot(context));
+  const version = { kind: "put", family: "write", key: versionKey(rowOf("k"), 6n), value: bytes("D\x05") } as const;
+  await cluster.sim.complete(store.write(context, snapshot.term, [version]));
+  const starts = async (key: string) => (await cluster.sim.complete(store.split(id, [bytes(key)]))).map(({ startKey }) => startKey.toHex());
+  expect(await starts("p")).toEqual(["", rowOf("p").toHex()]);
+  // The right part has no such data.
+  expect(await starts("q")).toEqual([rowOf("p").toHex(), bytes("q").toHex()]);
+});

@@ -6,7 +6,16 @@ import type { Input } from "@skein/rpc";
 import type { RegionWrite } from "../../region-kv.ts";
 import type { kvrpcpb } from "../../wire/index.ts";
 import { versionKey } from "./keys.ts";
-import { encodeLock, encodeWrite, isProtected, type Lock, rollbackRecord, shortValueBytesMax, type Write } from "./records.ts";
+import {
+  encodeLock,
+  encodeWrite,
+  hasLongValue,
+  isProtected,
+  type Lock,
+  rollbackRecord,
+  shortValueBytesMax,
+  type Write,
+} from "./records.ts";
 
 export type KeyError = Input<kvrpcpb.KeyError>;
 export type LockInfo = Input<kvrpcpb.LockInfo>;
@@ -107,7 +116,7 @@ export class Changes {
 
   /** Takes away a lock that was never committed, and the value that came with it. */
   rollBackLock(state: KeyState, lock: Lock, protect: boolean): void {
-    if (lock.kind === "put" && lock.shortValue === null) this.deleteValue(state, lock.startTs);
+    if (hasLongValue(lock)) this.deleteValue(state, lock.startTs);
     this.putRollback(state, lock.startTs, protect);
     this.deleteLock(state);
   }

@@ -50,6 +50,39 @@ export function decodeKey(encoded: Uint8Array): Uint8Array | null {
   return out;
 }
 
+/** The length of the memcomparable key that the bytes from `start` to `end` begin with, or 0 if they begin with none. */
+export function encodedLength(bytes: Uint8Array, start = 0, end = bytes.length): number {
+  let at = start + groupBytes;
+  while (at < end && bytes[at] === marker) at += groupBytes + 1;
+  if (at >= end) return 0;
+  const padding = marker - (bytes[at] as number);
+  if (padding > groupBytes) return 0;
+  for (let pad = at - padding; pad < at; pad++) if (bytes[pad] !== 0) return 0;
+  return at + 1 - start;
+}
+
+/** Whether it has the form of a lock's key. Other keys of that family are raw. */
+export function isEncodedKey(key: Uint8Array): boolean {
+  return key.length > 0 && encodedLength(key) === key.length;
+}
+
+/** Whether it has the form of a version's key. Other keys of `write` and `default` are raw. */
+export function isVersionKey(key: Uint8Array): boolean {
+  return key.length > timestampBytes && encodedLength(key) === key.length - timestampBytes;
+}
+
+/** The smallest user key whose encoding is not before `boundary`. Raw splits make boundaries that are no encoded keys. */
+export function userKeyFrom(boundary: Uint8Array): Uint8Array {
+  const out: number[] = [];
+  let start = 0;
+  for (; boundary[start + groupBytes] === marker; start += groupBytes + 1) out.push(...boundary.subarray(start, start + groupBytes));
+  const group = boundary.subarray(start, start + groupBytes);
+  const countOfMarker = groupBytes - (marker - (boundary[start + groupBytes] ?? 0));
+  const hasSuffix = boundary.length > start + groupBytes + 1;
+  const count = Math.max(group.findLastIndex((byte) => byte !== 0) + 1, countOfMarker + (hasSuffix ? 1 : 0));
+  return Uint8Array.from([...out, ...group.subarray(0, count)]);
+}
+
 /** `encoded` is memcomparable. */
 export function versionKey(encoded: Uint8Array, ts: bigint): Uint8Array {
   const out = new Uint8Array(encoded.length + timestampBytes);

@@ -345,3 +345,8 @@ export function rollbackRecord(startTs: bigint, isProtected: boolean): Write {
 export function isProtected(write: Write): boolean {
   return write.kind === "rollback" && write.shortValue?.length === 1 && write.shortValue[0] === protectedMark;
 }
+
+/** Whether the record's value is in the family `default`, under the key's version at `startTs`. */
+export function hasLongValue({ kind, shortValue }: Lock | Write): boolean {
+  return kind === "put" && shortValue === null;
+}
