@@ -15,7 +15,7 @@ const local = (path: string) => join(hosts.folder, path);
 
 beforeAll(async () => {
   hosts = await startTestHosts(2);
-  const layout = `global: {user: root, deploy_dir: /srv/dm}
+  const layout = `global: {user: root, deploy_dir: /srv/dm, trusted_network: true}
 master_servers: [{host: ${first}, os: linux, arch: amd64}]
 worker_servers: [{host: ${first}}, {host: ${second}}]
 monitoring_servers: [{host: ${dead}}]

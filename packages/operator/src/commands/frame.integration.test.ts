@@ -10,7 +10,6 @@ import { lockCluster } from "../records/cluster-lock.ts";
 import { openClusterStore } from "../run/cluster-store.ts";
 import { beginJournal } from "../run/journal.ts";
 import { metaOf, on } from "../testing/sample-plans.ts";
-import { parseTopology } from "../topology/parse.ts";
 import type { Kind } from "../topology/types.ts";
 import { commandList } from "./command-list.ts";
 import { parseInvocation } from "./invocation.ts";
@@ -31,8 +30,10 @@ beforeAll(async () => {
   for (const name of ["prod", "halfway"]) await clusters.save(name, metaOf(content));
   await beginJournal(world.disk, clusters.folderOf("halfway"), { command: "upgrade", identity: "", metaText: "", plan: [], success: "" });
   await beginJournal(world.disk, clusters.folderOf("fresh"), { command: "deploy", identity: "", metaText: "", plan: [], success: "" });
-  const topology = parseTopology("cluster", "pd_servers: [{host: z.invalid}]\ntidb_servers: [{host: z.invalid}]", "kv.yaml");
-  await openClusterStore(world, "cluster", storageFolder(env, "cluster")).save("kv", { ...metaOf(content), topology });
+  await openClusterStore(world, "cluster", storageFolder(env, "cluster")).save(
+    "kv",
+    metaOf({ pd_servers: on("z"), tidb_servers: on("z") }),
+  );
 });
 afterAll(() => rmSync(env.TIUP_HOME, { recursive: true }));
 

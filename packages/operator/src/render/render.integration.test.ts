@@ -41,10 +41,14 @@ function deploy(kind: Kind, file: Table, global: Table = {}, inputs = noInputs) 
 }
 
 test("names, paths and settings reach a master as they were written", () => {
-  const { run, instances } = deploy("dm", {
-    server_configs: { master: { "a.kept": awkward, "a.replaced": 1 } },
-    master_servers: [...hostA, { host: "fd00::1", name: awkward, config: { a: { replaced: 2 } } }],
-  });
+  const { run, instances } = deploy(
+    "dm",
+    {
+      server_configs: { master: { "a.kept": awkward, "a.replaced": 1 } },
+      master_servers: [...hostA, { host: "fd00::1", name: awkward, config: { a: { replaced: 2 } } }],
+    },
+    { trusted_network: true },
+  );
   const { args, deployDir, read } = run("dm-master");
   expect(args).toEqual([
     `--name=${awkward}`,
@@ -57,7 +61,7 @@ test("names, paths and settings reach a master as they were written", () => {
     "--config=conf/dm-master.toml",
     `--log-file=${deployDir}/log/dm-master.log`,
   ]);
-  expect(parseToml(read("conf/dm-master.toml"), "")).toEqual({ a: { kept: awkward, replaced: 2 } });
+  expect(parseToml(read("conf/dm-master.toml"), "")).toEqual({ a: { kept: awkward, replaced: 2 }, "trusted-network": true });
   expect(run("dm-master", {}, instances.slice(0, 1)).args).toEqual(args.with(6, "--join=a:8261"));
 });
 
@@ -79,7 +83,7 @@ test("Prometheus scrapes the cluster's members and gets only their rules", () =>
     additional_scrape_conf: { relabel_configs: [{ action: "labeldrop" }] },
     external_alertmanagers: [{ host: "x" }],
   };
-  const { run } = deploy("cluster", { pd_servers: hostA, tikv_servers: hostA, monitoring_servers: [prometheus] }, { enable_tls: true });
+  const { run } = deploy("cluster", { pd_servers: hostA, tikv_servers: hostA, monitoring_servers: [prometheus] });
   const { args, read, deployDir } = run("prometheus", {
     "bin/prometheus/pd.rules.yml": "env: ENV_LABELS_ENV",
     "bin/prometheus/dm_worker.rules.yml": "",

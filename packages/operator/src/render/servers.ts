@@ -27,6 +27,14 @@ export const tlsSettings = {
   tidb: ["security.cluster-ssl-ca", "security.cluster-ssl-cert", "security.cluster-ssl-key"],
 } as const;
 
+/** The SQL server has none: its status port shows only what anyone may read. */
+const trustSettings: Partial<Record<Role, string>> = {
+  "dm-master": "trusted-network",
+  "dm-worker": "trusted-network",
+  pd: "security.trusted-network",
+  tikv: "security.trusted-network",
+};
+
 export function hasTlsSettings(role: Role): role is keyof typeof tlsSettings {
   return Object.hasOwn(tlsSettings, role);
 }
@@ -114,7 +122,9 @@ function server({ topology }: Scene, instance: Instance, args: readonly string[]
   const [ca, cert, key] = tlsSettings[role];
   const paths = tlsPathsOf(instance);
   const tls = topology.global.enable_tls ? { [ca]: paths.ca, [cert]: paths.cert, [key]: paths.key } : {};
-  const settings = mergeSettings(topology.server_configs[sections[role].component], instance.spec.config, tls);
+  const trustKey = topology.global.trusted_network ? trustSettings[role] : undefined;
+  const trust = trustKey === undefined ? {} : { [trustKey]: true };
+  const settings = mergeSettings(topology.server_configs[sections[role].component], instance.spec.config, tls, trust);
   const config = `conf/${role}.toml`;
   return {
     args: [...args, ...flags({ config, "log-file": `${instance.logDir}/${role}.log` })],

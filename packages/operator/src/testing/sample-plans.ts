@@ -12,10 +12,12 @@ import type { Instance, Meta } from "../topology/types.ts";
 export const on = (...names: string[]) => names.map((name) => ({ host: `${name}.invalid` }));
 
 export function metaOf(content: Record<string, unknown>): Meta {
+  // Samples have no folder with certificates.
+  const text = JSON.stringify({ global: { trusted_network: true }, ...content });
   return {
     user: "tidb",
     version: "v1.0.0",
-    topology: parseTopology("pd_servers" in content ? "cluster" : "dm", JSON.stringify(content), "topology.yaml"),
+    topology: parseTopology("pd_servers" in content ? "cluster" : "dm", text, "topology.yaml"),
   };
 }
 

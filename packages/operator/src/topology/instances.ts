@@ -30,6 +30,11 @@ export function isExporter(role: Role): role is ExporterRole {
   return role === "node_exporter" || role === "blackbox_exporter";
 }
 
+/** Such a cluster's members call each other from their own machine, which needs no credential. */
+export function isLoopbackOnly({ servers }: Topology): boolean {
+  return servers.every(({ spec }) => /^(localhost|127(\.\d+){3}|::1)$/i.test(spec.host));
+}
+
 /** `host:port`, with an IPv6 address in brackets. */
 export function addressOf(host: string, port: number): string {
   return host.includes(":") ? `[${host}]:${port}` : `${host}:${port}`;

@@ -4,7 +4,7 @@ import { topologyErrors } from "../errors/topology-errors.ts";
 import { completeTopology } from "./defaults.ts";
 import { fileFields, rolesOf, sections } from "./fields.ts";
 import { checkImmutable } from "./immutable.ts";
-import { instancesOf, isExporter } from "./instances.ts";
+import { instancesOf, isExporter, isLoopbackOnly } from "./instances.ts";
 import { formatTopology } from "./meta.ts";
 import { Problems, reportingAs } from "./problems.ts";
 import { readFields } from "./read-fields.ts";
@@ -24,7 +24,7 @@ export interface ScaleOut {
 
 export function parseTopology(kind: Kind, text: string, file: string, options: ParseOptions = {}): Topology {
   return readFile(kind, text, file, (content, problems) => {
-    const topology = completeTopology(kind, content);
+    const topology = withDefaultTls(completeTopology(kind, content), problems);
     if (topology.servers.every(({ role }) => ["prometheus", "grafana", "alertmanager"].includes(role)))
       problems.add("", `has no instances in ${kind === "dm" ? "master_servers or worker_servers" : "pd_servers"}`);
     report(problems, topology, allViolations(topology, options));
@@ -57,6 +57,18 @@ export function parseEdited(existing: Topology, text: string, file: string): Top
     return edited;
   };
   return readFile(existing.kind, text, file, accept, openYaml(formatTopology(existing), file));
+}
+
+/** The default is for new clusters only: in stored metadata, a missing `enable_tls` means off. */
+function withDefaultTls(topology: Topology, problems: Problems): Topology {
+  const { trusted_network: isTrusted = false, enable_tls = !isTrusted } = topology.global;
+  if (enable_tls && isTrusted) problems.add("global.trusted_network", "means no TLS, but enable_tls is true; remove one of them");
+  if (!enable_tls && !isTrusted && !isLoopbackOnly(topology))
+    problems.add(
+      "global.enable_tls",
+      "without TLS, everyone who reaches a port controls the cluster; remove this line, or replace it with `trusted_network: true`",
+    );
+  return { ...topology, global: { ...topology.global, ...(enable_tls && { enable_tls }) } };
 }
 
 function readFile<T>(kind: Kind, text: string, file: string, use: (content: Table, problems: Problems) => T, stored?: ConfigDocument): T {

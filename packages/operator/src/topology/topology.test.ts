@@ -2,7 +2,7 @@ import { parseYaml } from "@skein/base";
 import { describe, expect, test } from "vitest";
 import { withFields, withoutInstances, withPlatforms } from "./change.ts";
 import { checkConflicts } from "./conflicts.ts";
-import { homeOf } from "./defaults.ts";
+import { completeTopology, homeOf } from "./defaults.ts";
 import { exportersOf, instancesOf, versionOf } from "./instances.ts";
 import { formatMeta, formatTopology, parseMeta } from "./meta.ts";
 import { parseEdited, parseScaleOut, parseTopology } from "./parse.ts";
@@ -53,6 +53,20 @@ describe("defaults", () => {
   });
 });
 
+test.each([
+  ["", "a", true],
+  ["", "127.0.0.1", true],
+  ["trusted_network: false", "a", true],
+  ["trusted_network: true", "a", false],
+  ["trusted_network: true, enable_tls: false", "a", false],
+  ["enable_tls: false", "127.0.0.2", false],
+])("a new cluster with global {%s} on host %s has TLS: %s", (global, host, hasTls) => {
+  const topology = dm(`global: {${global}}`, `master_servers: [{host: ${host}}]`);
+  const stored = parseMeta("dm", formatMeta({ user: "tidb", version: "v1", topology }), "meta.yaml").topology;
+  for (const each of [topology, stored, parseEdited(stored, formatTopology(stored), "e")])
+    expect(each.global.enable_tls ?? false).toBe(hasTls);
+});
+
 test("anchors, CRLF, empty sections and unquoted text are read as meant", () => {
   const text =
     "---\r\nserver_configs:\r\n  master:\r\nmaster_servers:\r\n- &m {host: a, name: 007, arch: X86_64, numa_node: 0}\r\n- {<<: *m, host: b, name: no}\r\nworker_servers:\r\n";
@@ -97,6 +111,11 @@ test.each([
   [`${master}\ngrafana_servers: [{host: a, password: [secret]}]`, /password: must be one line of text; put it in quotes,/],
   [`${master}\nmonitoring_servers: [{host: a, rule_dir: rules}]`, /"rules" is not an absolute path/],
   [`${master}\nglobal: {resource_control: {memory_limit: 2GB}}`, /"2GB" is not a systemd size/],
+  [
+    "global: {enable_tls: no}\nmaster_servers: [{host: localhost}, {host: 127.example}]",
+    /:1: global.enable_tls: .*`trusted_network: true`/,
+  ],
+  [`${master}\nglobal: {enable_tls: true, trusted_network: true}`, /:2: global.trusted_network: means no TLS/],
   [`${master}\n${master}`, /t.yaml:2: /],
   [pd, /belongs in a topology for `tiup cluster`/],
   ["", /has no instances/],
@@ -190,7 +209,7 @@ topology:
 });
 
 describe("editing", () => {
-  const before = dm("master_servers: [{host: a}, {host: b}]");
+  const before = completeTopology("dm", { master_servers: ["a", "b"].map((host) => ({ host, port: 8261, peer_port: 8291 })) });
 
   test("may change settings, limits and the order", () => {
     const text =

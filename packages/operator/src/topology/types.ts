@@ -35,6 +35,7 @@ export interface GlobalOptions {
   readonly ssh_port: number;
   readonly ssh_type: "builtin" | "system" | "none";
   readonly enable_tls?: boolean;
+  readonly trusted_network?: boolean;
   readonly listen_host?: string;
   readonly deploy_dir: string;
   readonly data_dir: string;
