@@ -33,7 +33,7 @@ test("no page has a broken link", () => {
 });
 
 test("shipped pages link only to files that are shipped too", () => {
-  const isShipped = (path: string) => /^(docs\/|(README\.md|CONTRIBUTING\.md|LICENSE|bench\/README\.md)$)/.test(path);
+  const isShipped = (path: string) => /^(docs\/|(README\.md|CHANGELOG\.md|CONTRIBUTING\.md|LICENSE|bench\/README\.md)$)/.test(path);
   const outside = [...pages]
     .filter(([path]) => isShipped(path))
     .flatMap(([path, text]) =>

@@ -1,7 +1,7 @@
 import { builtFrom } from "@skein/base";
 
 /** The output of `-V` and `/status`. Scripts expect six labelled lines and an empty one. */
-export const releaseVersion = "v8.5.0-skein-0.2.0";
+export const releaseVersion = "v8.5.0-skein-0.3.0";
 
 export function versionText(): string {
   const { commit, time } = builtFrom();

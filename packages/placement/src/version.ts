@@ -1,7 +1,7 @@
 import { builtFrom } from "@skein/base";
 
 /** The version reported to stores, clients and operators. */
-export const releaseVersion = "v8.5.0-skein-0.2.0";
+export const releaseVersion = "v8.5.0-skein-0.3.0";
 
 /** The text of `-V`. */
 export function versionText(): string {

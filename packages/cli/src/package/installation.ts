@@ -33,7 +33,7 @@ export async function installationFiles(disk: Disk, bundles: Bundles, program: s
     ...[...libraries].map((name) => ({ path: `lib/${name}`, source: join(bundles.folder, name) })),
   ];
   if (isWhole)
-    for (const name of ["package.json", "README.md", "CONTRIBUTING.md", "bench/README.md", "docs"])
+    for (const name of ["package.json", "README.md", "CHANGELOG.md", "CONTRIBUTING.md", "bench/README.md", "docs"])
       files.push(...(await filesAt(disk, join(checkoutFolder, name), name)));
   const platform = `${process.platform}-${process.arch}`;
   if (held.includes("tikv-server") || held.includes("dm-worker"))

@@ -34,7 +34,7 @@ beforeAll(async () => {
     await run("npm", ["pack", "--pack-destination", folder], checkoutFolder);
     await world.disk.makeFolder(project);
     await run("npm", ["init", "--yes"], project);
-    await run("npm", ["install", "--offline", "--no-audit", "--no-fund", join(folder, "skein-0.2.0.tgz")], project);
+    await run("npm", ["install", "--offline", "--no-audit", "--no-fund", join(folder, "skein-0.3.0.tgz")], project);
   };
   await Promise.all([unpack(), install()]);
 });
