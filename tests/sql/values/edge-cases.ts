@@ -20,7 +20,7 @@ export const edgeCases = list`
   UPPER('ßǆÿ'); LOWER('İΣ')
   'a%' LIKE 'a|%' ESCAPE '|'; 'a' LIKE 'a' ESCAPE 'xy'; 'a\\' LIKE 'a\\'; 123 LIKE '1%'; dt LIKE '2023-%'; POSITION('b' IN 'abc')
   REGEXP_LIKE('a', 'A', 'c'); REGEXP_LIKE('a\nb', '^b', 'm'); REGEXP_LIKE('a', 'a', 'z'); REGEXP_INSTR('äbcb', 'b', 1, 2, 1)
-  REGEXP_REPLACE('ab', '(a)(b)', '$2$1'); REGEXP_REPLACE('ab', 'x*', '-')
+  REGEXP_REPLACE('ab', '(a)(b)', '$2$1'); REGEXP_REPLACE('ab', 'x*', '-'); REGEXP_REPLACE('Grüße ٣+¿', '[^[:alnum:][:punct:]]', '')
   DATE '2023-02-30'; TIME '1:60'; TIMESTAMP '2024-01-01 00:00:00+05:00'; d = 'soon'; d = ''; d > 0; d = '2024-02-29 00:00:01'
   DATE('0000-00-00'); MONTH('2024-00-00'); d = s; d != s; t = 1002030.45
   '2024-01-31' + INTERVAL 1 MONTH; '9999-12-31' + INTERVAL 1 DAY; d + INTERVAL '1.5' DAY; d + INTERVAL 1.5 DAY

@@ -62,6 +62,7 @@ test("calls are classified by what they depend on", () => {
   expect(classes("now")).toEqual([false, true, false]);
   expect(classes("last_insert_id")).toEqual([false, false, false]);
   expect(classes("last_insert_id", 1)).toEqual([false, false, true]);
+  expect(classes("sysdate")).toEqual([false, false, true]);
   expect(classes("rand")).toEqual([false, false, true]);
 });
 
@@ -77,6 +78,23 @@ test("named time zones follow daylight saving time", () => {
 test("MD5 and SHA-1 give their published digests", () => {
   expect(outcomeOf(callOf("md5", "abc"))).toBe("900150983cd24fb0d6963f7d28e17f72");
   expect(outcomeOf(callOf("sha1", "abc"))).toBe("a9993e364706816aba3e25717850c26c9cd0d89d");
+});
+
+test.each([
+  ["[^[:alpha:]]", "Müller 7", "Müller"],
+  ["\\W", "née_٣!", "née_٣"],
+  ["[\\W_]", "a_ß-漢", "aß漢"],
+  ["[\\w-.]", "é-a.b,", ","],
+  ["[^\\D3]", "٣3x", "3x"],
+  ["\\s", "a\u00a0b", "ab"],
+  ["[:punct:]", "¿a+?", "a+"],
+  ["[[:^upper:]]", "Ää1", "Ää"],
+  ["\\Q\\w\\E", "é\\w", "é"],
+  ["\\bb", "ab b…", "ab …"],
+  ["\\bb", "äb", "error 1235"],
+  ["[a-z&&[^b]]", "ab", "error 1235"],
+])("the class %s covers Unicode, or is refused", (pattern, text, rest) => {
+  expect(outcomeOf(callOf("regexp_replace", text, pattern, ""))).toBe(rest);
 });
 
 const long = "a".repeat(100_000);

@@ -63,7 +63,6 @@ const synonyms: ReadonlyMap<string, string> = new Map(
     current_timestamp: "now",
     localtime: "now",
     localtimestamp: "now",
-    sysdate: "now",
     current_date: "curdate",
     current_time: "curtime",
     schema: "database",

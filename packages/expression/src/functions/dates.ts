@@ -43,6 +43,7 @@ import { isTimeZone, localNow, localToUtc, utcNow, utcToLocal } from "../values/
 import type { Integer } from "../values/value.ts";
 import { formatWithPattern } from "./date-patterns.ts";
 import type { Expression } from "./expression.ts";
+import { sessionOf } from "./information.ts";
 import { asCompleteMoment, asCount, asMoment, asText, asTime, converted } from "./readers.ts";
 import { generatedText, literalCount, literalText } from "./result-types.ts";
 import { argument, type FunctionTable, type Operand, optional, type SqlFunction, scalar, specialized, typeAt } from "./sql-function.ts";
@@ -104,6 +105,10 @@ const isConvertible = (seconds: number): boolean => seconds >= 1 && seconds <= e
 
 export const dateFunctions: FunctionTable = {
   now: current("datetime", localNow),
+  sysdate: {
+    ...current("datetime", (context) => localNow({ ...context, nowMicros: sessionOf(context).clockMicros() })),
+    varies: "call",
+  },
   curdate: current("date", localNow),
   curtime: current("time", localNow),
   utc_timestamp: current("datetime", utcNow),

@@ -13,7 +13,7 @@ import { type FunctionTable, type Operand, oncePerContext, optional, type SqlFun
 
 const systemText = stringType(288, "utf8mb3_general_ci", coercibility.system);
 
-function sessionOf({ session }: EvalContext): SessionFunctions {
+export function sessionOf({ session }: EvalContext): SessionFunctions {
   if (session === undefined) throw notSupported("session functions in an expression that is evaluated in the background");
   return session;
 }

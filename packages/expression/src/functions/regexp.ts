@@ -13,12 +13,14 @@ import { likeFirst } from "./result-types.ts";
 import { matchStepsMax, rememberingLast } from "./search.ts";
 import { type FunctionTable, optional, type SqlFunction, scalar, specialized, type TypeRule } from "./sql-function.ts";
 import { lengthOf } from "./strings.ts";
+import { checkWordBoundaries, withUnicodeClasses } from "./unicode-classes.ts";
 
 const patternLengthMax = 16_384;
+const rewrittenLengthMax = 262_144;
 const replacedPiecesMax = 1_000_000;
 const flagOfLetter: Readonly<Record<string, number>> = { i: RE2JS.CASE_INSENSITIVE, m: RE2JS.MULTILINE, n: RE2JS.DOTALL, u: 0, c: 0 };
 
-function compilePattern(pattern: string, letters: string): RE2JS {
+function compilePattern(pattern: string, letters: string, isBinary: boolean) {
   if (pattern === "" || pattern.length > patternLengthMax)
     throw valueErrors.invalidPattern(`it must have 1 to ${patternLengthMax} characters`);
   let flags = 0;
@@ -27,8 +29,10 @@ function compilePattern(pattern: string, letters: string): RE2JS {
     if (flag === undefined) throw valueErrors.wrongArguments("the match type of a regular expression");
     flags = letter === "c" ? flags & ~RE2JS.CASE_INSENSITIVE : flags | flag;
   }
+  const { source, hasWordBoundary } = isBinary ? { source: pattern, hasWordBoundary: false } : withUnicodeClasses(pattern);
+  if (source.length > rewrittenLengthMax) throw valueErrors.matchTooCostly();
   try {
-    return RE2JS.compile(pattern, flags);
+    return { program: RE2JS.compile(source, flags), hasWordBoundary };
   } catch (error) {
     throw error instanceof RE2JSException ? valueErrors.invalidPattern(error.message) : error;
   }
@@ -40,12 +44,13 @@ function createSearcher(type: SqlType) {
   const decode = (bytes: ByteString) => (isBinary ? bytes : decodeUtf8(bytes));
   const encode = (text: string) => (isBinary ? text : encodeUtf8(text));
   const compiled = rememberingLast((pattern, letters) =>
-    compilePattern(decode(pattern), (type.collation.endsWith("_ci") ? "i" : "") + letters),
+    compilePattern(decode(pattern), (type.collation.endsWith("_ci") ? "i" : "") + letters, isBinary),
   );
   const find = (text: ByteString, pattern: ByteString, letters = "", position = 1, occurrence = 1): Matcher | null => {
     if (position < 1 || position > lengthOf(text, type) + 1) throw valueErrors.patternIndex();
-    const program = compiled(pattern, letters);
+    const { program, hasWordBoundary } = compiled(pattern, letters);
     if (program.programSize() * text.length > matchStepsMax) throw valueErrors.matchTooCostly();
+    if (hasWordBoundary) checkWordBoundaries(decode(text));
     const matcher = program.matcher(decode(text));
     let isFound = matcher.find(decode(characterPrefix(text, type, position - 1)).length);
     for (let count = 1; isFound && count < occurrence; count++) isFound = matcher.find();

@@ -14,7 +14,7 @@ export interface ScanTask {
 }
 
 /** Raise it when the form or the meaning of programs changes: stores of another version then leave the work to the SQL server. */
-const taskVersion = 1;
+const taskVersion = 2;
 const taskBytesMax = 1024 * 1024;
 
 export function canRunOnStore({ filter, projection = [], aggregation }: ScanProgram): boolean {
@@ -25,8 +25,17 @@ export function canRunOnStore({ filter, projection = [], aggregation }: ScanProg
 
 /** Null if the task is too large to be worth sending. */
 export function encodeScanTask(task: ScanTask): Uint8Array | null {
-  const { timeZone, nowMicros, strict, noZeroDate, noZeroInDate, errorForDivisionByZero, parameters } = task.inputs;
-  const inputs: ScanTask["inputs"] = { timeZone, nowMicros, strict, noZeroDate, noZeroInDate, errorForDivisionByZero, parameters };
+  const { timeZone, nowMicros, strict, noZeroDate, noZeroInDate, allowInvalidDates, errorForDivisionByZero, parameters } = task.inputs;
+  const inputs: ScanTask["inputs"] = {
+    timeZone,
+    nowMicros,
+    strict,
+    noZeroDate,
+    noZeroInDate,
+    allowInvalidDates,
+    errorForDivisionByZero,
+    parameters,
+  };
   const text = JSON.stringify({ ...task, inputs, version: taskVersion }, (_name, value: unknown) =>
     fitsJson(value) ? value : { encodedValue: encodeValues([value as Value]) },
   );

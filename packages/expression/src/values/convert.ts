@@ -3,7 +3,18 @@ import type { ByteString } from "@skein/mysql";
 import { fromCharset, toCharset } from "../collations/charset.ts";
 import { charsetOf } from "../collations/collation.ts";
 import { valueErrors } from "../errors.ts";
-import { addMicros, clampTime, formatMoment, type Moment, momentOf, roundMicros, roundMoment, zeroMoment } from "./calendar.ts";
+import { notSupported } from "../sql-error.ts";
+import {
+  addMicros,
+  clampTime,
+  daysInMonth,
+  formatMoment,
+  type Moment,
+  momentOf,
+  roundMicros,
+  roundMoment,
+  zeroMoment,
+} from "./calendar.ts";
 import { complain, type EvalContext } from "./eval-context.ts";
 import { exactToDouble, formatExact, integerOfDouble, rescale } from "./exact.ts";
 import { presentFormatter } from "./format.ts";
@@ -105,15 +116,23 @@ function temporalInput(from: SqlType): Conversion<string> {
   return (value, context) => formatExact(convert(value, context), scale);
 }
 
-/** Reads any value as a date and time in the session's time zone. Reports nothing. */
+/** Reads any value as a date and time in the session's time zone. Gives no warning. */
 export function momentParser(from: SqlType): Conversion<ParsedMoment | null> {
   const whole = (moment: Moment | null) => moment && { moment, hasTime: from.kind !== "date", isTruncated: false };
   if (from.kind === "timestamp") return (value, context) => whole(utcToLocal(momentOf(value as string), context.timeZone));
   if (hasDate(from)) return (value) => whole(momentOf(value as string));
   if (from.kind === "time") return (value, context) => whole(addMicros({ ...localNow(context), micros: 0 }, value as number));
   const input = temporalInput(from);
-  const parse = isNumeric(from) ? parseNumericMoment : parseMoment;
-  return (value, context) => parse(input(value, context), context.timeZone);
+  const parse = (text: string, { timeZone }: EvalContext, lastDay: typeof daysInMonth) =>
+    isNumeric(from) ? parseNumericMoment(text, lastDay) : parseMoment(text, timeZone, lastDay);
+  return (value, context) => {
+    const text = input(value, context);
+    const parsed = parse(text, context, daysInMonth);
+    // Migration tools always set the mode, so only a date that needs it is refused.
+    if (parsed === null && context.allowInvalidDates && parse(text, context, () => 31) !== null)
+      throw notSupported(`a day that its month lacks, even with ALLOW_INVALID_DATES: '${decodeUtf8(text.slice(0, 128))}'`);
+    return parsed;
+  };
 }
 
 export function timeParser(from: SqlType): Conversion<ParsedTime | null> {

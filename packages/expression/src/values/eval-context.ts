@@ -9,9 +9,10 @@ export interface EvalSettings {
   readonly nowMicros: number;
   /** Lost or invalid data is an error instead of a warning: set for writes in strict mode without IGNORE. */
   readonly strict: boolean;
-  /** These three are flags of `sql_mode`. */
+  /** These four are flags of `sql_mode`. */
   readonly noZeroDate: boolean;
   readonly noZeroInDate: boolean;
+  readonly allowInvalidDates: boolean;
   readonly errorForDivisionByZero: boolean;
 }
 
@@ -34,6 +35,8 @@ export interface SessionFunctions {
   setLastInsertId(id: Integer): void;
   rowCount(): number;
   foundRows(): number;
+  /** The time of the call, in microseconds since 1970. */
+  clockMicros(): number;
   /** At least 0 and less than 1. */
   random(): number;
 }
@@ -44,6 +47,7 @@ export const defaultEvalSettings: EvalSettings = {
   strict: false,
   noZeroDate: true,
   noZeroInDate: true,
+  allowInvalidDates: false,
   errorForDivisionByZero: true,
 };
 

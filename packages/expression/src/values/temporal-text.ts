@@ -31,10 +31,10 @@ function matchPacked(text: string): RegExpExecArray | null {
 }
 
 /** Null if it is not a date. Zero parts are accepted. A time with an offset is converted to `timeZone`. */
-export function parseMoment(input: string, timeZone: string): ParsedMoment | null {
+export function parseMoment(input: string, timeZone: string, lastDay = daysInMonth): ParsedMoment | null {
   const text = input.trim().slice(0, inputLengthMax);
   const match = delimited.exec(text) ?? matchPacked(text);
-  const moment = match === null ? null : momentOfFields(match);
+  const moment = match === null ? null : momentOfFields(match, lastDay);
   if (match === null || moment === null) return null;
   const rest = text.slice(match[0].length);
   if (match[6] === undefined || !/^[-+]/.test(rest)) return { moment, hasTime: match[4] !== undefined, isTruncated: rest !== "" };
@@ -42,21 +42,21 @@ export function parseMoment(input: string, timeZone: string): ParsedMoment | nul
   return { moment: utcToLocal(localToUtc(moment, rest), timeZone), hasTime: true, isTruncated: false };
 }
 
-function momentOfFields(match: RegExpExecArray): Moment | null {
+function momentOfFields(match: RegExpExecArray, lastDay: typeof daysInMonth): Moment | null {
   const field = (at: number) => Number(match[at] ?? 0);
   const month = field(2);
   const day = field(3);
   const year = match[1]?.length === 2 && /[1-9]/.test(match[0]) ? fullYear(field(1)) : field(1);
-  if (month > 12 || day > daysInMonth(year, month) || field(4) > 23 || field(5) > 59 || field(6) > 59) return null;
+  if (month > 12 || day > lastDay(year, month) || field(4) > 23 || field(5) > 59 || field(6) > 59) return null;
   return addMicros({ year, month, day, micros: clockMicros(field(4), field(5), field(6)) }, fractionMicros(match[7]));
 }
 
 /** A number lacks its leading zeros: 101 is 2000-01-01. */
-export function parseNumericMoment(number: string): ParsedMoment | null {
+export function parseNumericMoment(number: string, lastDay = daysInMonth): ParsedMoment | null {
   const [whole = "", fraction = ""] = number.split(".");
   const width = [6, 8, 12, 14].find((each) => whole.length <= each);
   if (width === undefined || whole.startsWith("-") || (whole !== "0" && Number(whole) < 101)) return null;
-  return parseMoment(whole.padStart(width, "0") + (width > 8 ? `.${fraction}` : ""), "UTC");
+  return parseMoment(whole.padStart(width, "0") + (width > 8 ? `.${fraction}` : ""), "UTC", lastDay);
 }
 
 /** A date with a time, as opposed to a long time such as `100:00:00.000`. */

@@ -44,7 +44,7 @@ export interface TargetTable {
 export function planTargetRows(request: TargetRequest, planning: PlanningContext): TargetRows {
   const block = new Block(withCommonTables(request.with, startBinding(planning, true)));
   const source = bindFrom(request.from, block, { defersPrivileges: true });
-  const matching = block.where(source.node, request.where, block.site(source.fields, "where clause"));
+  const matching = block.where(source, request.where, block.site(source.fields, "where clause"));
   const order = bindOrder(request.orderBy, [], block.site(source.fields, "order clause"));
   const chosen = limited(sorted(block.steps.provide(matching, expressionsOf(order)), order), block.limit(request.limit));
   const bound = bindAll(request.values, { ...block.site(source.fields, "field list"), resolve: request.resolve });

@@ -60,6 +60,7 @@ export class SessionState implements Activity {
     },
     rowCount: () => this.rowCount,
     foundRows: () => this.foundRows,
+    clockMicros: () => Math.round(this.service.world.clock.nowMs() * 1000),
     random: () => this.service.world.random.float(),
   };
 

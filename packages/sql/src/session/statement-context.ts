@@ -25,6 +25,7 @@ export function contextOf(state: SessionState, { database, parameters, text }: R
       strict: false,
       noZeroDate: settings.sqlMode.has("NO_ZERO_DATE"),
       noZeroInDate: settings.sqlMode.has("NO_ZERO_IN_DATE"),
+      allowInvalidDates: settings.sqlMode.has("ALLOW_INVALID_DATES"),
       errorForDivisionByZero: settings.sqlMode.has("ERROR_FOR_DIVISION_BY_ZERO"),
       parameters: parameters.map(({ value }) => value),
       warn: state.warn,

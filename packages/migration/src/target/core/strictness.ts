@@ -54,7 +54,7 @@ function invalidVectors({ length = 0 }: ColumnType): ValueSet {
 /** The values of a column that a target of this dialect would cut or zero in lenient mode; null if there are none. */
 export function valuesNotHeld(column: ColumnDefinition, target: ColumnDefinition | undefined, dialect: DdlDialect): ValueSet | null {
   if (dialect === "mariadb") return onlyInMysql(column, target);
-  // Skein's SQL server ignores ALLOW_INVALID_DATES.
+  // Skein's SQL server does not hold them, even with ALLOW_INVALID_DATES.
   if (dialect === "tidb" && [column, target].every((each) => each?.type.name === "date" || each?.type.name === "datetime"))
     return impossibleDates;
   return onlyInMariadb(column, target);

@@ -27,6 +27,7 @@ export function jobContext(job: Job, surroundings: Surroundings): SessionContext
     nowMicros: job.nowMicros ?? job.startedAtMs * 1000,
     noZeroDate: sqlMode.has("NO_ZERO_DATE"),
     noZeroInDate: sqlMode.has("NO_ZERO_IN_DATE"),
+    allowInvalidDates: sqlMode.has("ALLOW_INVALID_DATES"),
     errorForDivisionByZero: sqlMode.has("ERROR_FOR_DIVISION_BY_ZERO"),
     parameters: [],
     warn() {},
@@ -63,6 +64,7 @@ function sessionFunctions(world: World): SessionFunctions {
     rowCount: needsSession,
     foundRows: needsSession,
     setLastInsertId() {},
+    clockMicros: () => Math.round(world.clock.nowMs() * 1000),
     random: () => world.random.float(),
   };
 }

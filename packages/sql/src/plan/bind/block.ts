@@ -1,9 +1,9 @@
-import { bigintType, type Expression, isAggregateName, isVolatile, withFullPrecision } from "@skein/expression";
+import { bigintType, call, constant, type Expression, isAggregateName, isVolatile, withFullPrecision } from "@skein/expression";
 import { type Ast, subexpressions } from "@skein/mysql";
 import { sameName } from "../../catalog/table.ts";
 import { planErrors } from "../errors.ts";
-import { type ColumnId, columnsIn, conjunctsWithImplied, not } from "../expressions.ts";
-import { filtered, heightOf, type Logical, outputsOf } from "../logical.ts";
+import { anyOf, type ColumnId, columnsIn, conjunctsWithImplied, not } from "../expressions.ts";
+import { filtered, heightOf, type Logical, outputsOf, type TableNode } from "../logical.ts";
 import type { Computed, EffectNode, RowLimit } from "../nodes.ts";
 import type { Environment, Relation } from "./environment.ts";
 import { bindScalar, type Host, type Site, type Subquery, single } from "./scalar.ts";
@@ -69,14 +69,18 @@ export class Block implements Host, Parent {
     this.environment.statement.useVariable(name, "read");
   }
 
-  where(input: Logical, ast: Ast.Expression | undefined, site: Site): Logical {
+  where(
+    { node: input, tables }: { readonly node: Logical; readonly tables: readonly TableNode[] },
+    ast: Ast.Expression | undefined,
+    site: Site,
+  ): Logical {
     let node = input;
     const conditions: Expression[] = [];
     for (const term of conjunctsOf(ast)) {
       const isNegated = term.kind === "operation" && term.operator === "not";
       const test = isNegated ? term.args[0] : term;
       if (test?.kind !== "exists" && test?.kind !== "quantified") {
-        conditions.push(bindScalar(term, site));
+        conditions.push(withZeroDate(bindScalar(term, site), tables));
         continue;
       }
       const subquery = bindSubquery(test, site, this);
@@ -123,6 +127,17 @@ export class Block implements Host, Parent {
     });
     return { node: this.steps.finish(values.length === 0 ? input : { kind: "compute", input, values }), fields };
   }
+}
+
+/** As a term of WHERE, and nowhere else, MySQL's IS NULL also finds the zero date of a NOT NULL column. */
+function withZeroDate(term: Expression, tables: readonly TableNode[]): Expression {
+  const operand = term.kind === "call" && term.name === "isnull" ? term.args[0] : undefined;
+  if (operand?.kind !== "column" || !["date", "datetime"].includes(operand.type.kind)) return term;
+  const isNotNull = tables.some(
+    ({ table, columns }) => table.columns[columns.findIndex(({ index }) => index === operand.index)]?.nullable === false,
+  );
+  // An outer join can still make it NULL.
+  return isNotNull ? anyOf([term, call("=", [operand, constant(0, bigintType)])]) : term;
 }
 
 export function conjunctsOf(ast: Ast.Expression | undefined): Ast.Expression[] {

@@ -27,7 +27,7 @@ interface Selection {
 export function bindSelect(ast: Ast.Select, { orderBy, limit, locking }: Tail, environment: Environment): Relation {
   const block = new Block(environment);
   const source = bindFrom(ast.from, block, { locking, isStraight: ast.straightJoin });
-  const rows = block.where(source.node, ast.where, block.site(source.fields, "where clause"));
+  const rows = block.where(source, ast.where, block.site(source.fields, "where clause"));
   const clauses = new Clauses(ast, block, source.fields);
   const having = clauses.bindHaving(ast.having);
   const order = clauses.bindOrder(orderBy);

@@ -1,7 +1,6 @@
 import { notSupported } from "@skein/expression";
 import { sqlModeNames } from "@skein/mysql";
 import { sessionErrors } from "../errors.ts";
-import type { Warn } from "./kinds.ts";
 
 export const defaultSqlMode =
   "ONLY_FULL_GROUP_BY,STRICT_TRANS_TABLES,NO_ZERO_IN_DATE,NO_ZERO_DATE,ERROR_FOR_DIVISION_BY_ZERO,NO_ENGINE_SUBSTITUTION";
@@ -26,13 +25,11 @@ const supportedModes = new Set([
   "ALLOW_INVALID_DATES",
 ]);
 
-export function normalizeSqlMode(value: string, _name: string, warn: Warn): string {
+export function normalizeSqlMode(value: string): string {
   const given = value === "0" ? [] : (value.toUpperCase().match(/[^,\s]+/g) ?? []);
   for (const mode of given) {
     if (!knownModes.includes(mode)) throw sessionErrors.wrongValue("sql_mode", mode);
     if (!supportedModes.has(mode)) throw notSupported(`the SQL mode ${mode}`);
-    // Migration tools always ask for it. A date that would need it still gets its own error or warning.
-    if (mode === "ALLOW_INVALID_DATES") warn(sessionErrors.noEffect(mode));
   }
   const modes = new Set(given.flatMap((mode) => [mode, ...(combinations.get(mode) ?? [])]));
   return knownModes.filter((mode) => modes.has(mode)).join(",");
