@@ -9,6 +9,7 @@ export const enumerations = {
   },
   /** `console` is the upstream name for human-readable lines. */
   logFormat: { words: ["text", "json"], also: { console: "text" } },
+  tlsTransition: { words: ["off", "allow", "prefer"] },
   clusterState: { words: ["new", "existing"] },
   compactionMode: { words: ["periodic", "revision"] },
 } as const satisfies Readonly<Record<string, Words>>;

@@ -5,7 +5,8 @@
  *   <data-dir>/member/, etcd.log  with others
  *   <data-dir>/join               what the cluster that it joined had answered, until etcd has read it
  */
-import { causeText, freePort, type TlsFiles, type World } from "@skein/base";
+import { causeText, freePort, type World } from "@skein/base";
+import { outgoingTls, requiresCertificate, type ServerTls } from "@skein/rpc";
 import { metastoreErrors } from "./errors.ts";
 import { type EtcdCluster, initialClusterOf, openEtcdCluster } from "./etcd/etcd-cluster.ts";
 import type { EtcdConnectionOptions } from "./etcd/etcd-connection.ts";
@@ -30,10 +31,10 @@ export interface MemberStoreOptions {
   readonly operationsMax: number;
   readonly requestBytesMax: number;
   /** The contents and paths of the TLS files. */
-  readonly tls: { readonly files: TlsFiles; readonly ca: string; readonly cert: string; readonly key: string } | null;
+  readonly tls: { readonly files: ServerTls; readonly ca: string; readonly cert: string; readonly key: string } | null;
   /** Common names allowed for other members; etcd uses only the first. */
   readonly allowedCommonNames: readonly string[];
-  /** Without TLS, lets etcd listen for its peers beyond loopback. */
+  /** Unless certificates are required, lets etcd listen for its peers without TLS beyond loopback. */
   readonly isTrustedNetwork: boolean;
   /** Further flags of etcd, without dashes. */
   readonly flags: Readonly<Record<string, string>>;
@@ -85,10 +86,9 @@ export async function openMemberStore(world: World, options: MemberStoreOptions)
     return memberStore(store, null, null);
   }
   // etcd cannot tell this machine from others, and whoever reaches its peer port can rewrite the metadata.
-  const exposed = options.peerUrls.find(
-    (url) => !isLoopback(url) && (tls === null ? !options.isTrustedNetwork : !url.startsWith("https:")),
-  );
-  if (exposed !== undefined) throw metastoreErrors.openPeerPort([exposed]);
+  const exposed = options.peerUrls.find((url) => !isLoopback(url) && (tls === null || !url.startsWith("https:")));
+  if (exposed !== undefined && (requiresCertificate(tls?.files) || !options.isTrustedNetwork))
+    throw metastoreErrors.openPeerPort([exposed]);
   // Before joining: a member that is added but never starts counts against the cluster's majority.
   if ((await world.processes.run("sh", ["-c", "command -v etcd"])).code !== 0) throw options.errors.startFailed(new Error(etcdMissing));
   let { initialCluster, initialClusterState } = options;
@@ -124,7 +124,7 @@ export async function openMemberStore(world: World, options: MemberStoreOptions)
   const etcd = { endpoints, ...(tls === null ? {} : { tls: { ...tls.files, serverName } }) };
   try {
     await member.waitHealthy({ timeoutMs: startTimeoutMs, ...(options.signal === undefined ? {} : { signal: options.signal }) });
-    if (hasData && names.length === 1) await refreshPeerUrls(world, etcd, options.advertisePeerUrls);
+    if (hasData) await refreshPeerUrls(world, etcd, options);
     const store = await openMetastore(world, { kind: "etcd", ...etcd, operationsMax, requestBytesMax });
     return memberStore(store, openEtcdCluster(world, etcd), member);
   } catch (error) {
@@ -137,11 +137,18 @@ function isLoopback(url: string): boolean {
   return /^(localhost|127\.[\d.]+|\[::1\])$/.test(new URL(url).hostname);
 }
 
-/** etcd keeps the peer URLs of its first start. After a switch to or from TLS, nobody could join a single member under those. */
-async function refreshPeerUrls(world: World, etcd: EtcdConnectionOptions, peerUrls: readonly string[]): Promise<void> {
-  using cluster = openEtcdCluster(world, etcd);
-  const [only, second] = await cluster.members();
-  if (only !== undefined && second === undefined && only.peerUrls.join() !== peerUrls.join()) await cluster.setPeerUrls(only.id, peerUrls);
+/**
+ * etcd keeps the peer URLs of its first start, so a member announces a switch to or from TLS. The others cannot call it until then, but
+ * Raft also works over the connections that it opens to them. Only a single member may change more than the scheme.
+ */
+async function refreshPeerUrls(world: World, etcd: EtcdConnectionOptions, { name, advertisePeerUrls }: MemberStoreOptions): Promise<void> {
+  using cluster = openEtcdCluster(world, { ...etcd, deadlineMs: startTimeoutMs });
+  const members = await cluster.members();
+  const own = members.find((member) => member.name === name);
+  if (own === undefined) return;
+  const [stored, wanted] = [own.peerUrls.toSorted().join(), advertisePeerUrls.toSorted().join()];
+  const isSameAddress = stored.replaceAll("https:", "http:") === wanted.replaceAll("https:", "http:");
+  if (stored !== wanted && (isSameAddress || members.length === 1)) await cluster.setPeerUrls(own.id, advertisePeerUrls);
 }
 
 function memberStore(store: Metastore, cluster: EtcdCluster | null, member: EtcdMember | null): MemberStore {
@@ -155,9 +162,10 @@ function memberStore(store: Metastore, cluster: EtcdCluster | null, member: Etcd
 
 /** Adds this member to a running cluster, and returns the new `initial-cluster`. */
 async function joinCluster(world: World, options: MemberStoreOptions): Promise<string> {
-  const { name, advertisePeerUrls, tls } = options;
+  const { name, advertisePeerUrls } = options;
+  const tls = outgoingTls(options.tls?.files);
   const { joinFailed, takenText, unfinishedText } = options.errors;
-  using cluster = openEtcdCluster(world, { endpoints: options.join, ...(tls === null ? {} : { tls: tls.files }) });
+  using cluster = openEtcdCluster(world, { endpoints: options.join, ...(tls && { tls }) });
   for (let tries = 1; ; tries++) {
     let problem: string | null = null;
     try {

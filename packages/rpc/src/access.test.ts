@@ -15,6 +15,11 @@ test.each<[string, AccessOptions, Peer, number | undefined]>([
   ["a certificate", { tls }, peer(false, []), undefined],
   ["an allowed name", { tls, allowedCommonNames: ["a", "b"] }, peer(false, ["b"]), undefined],
   ["another name", { tls, allowedCommonNames: ["a"] }, peer(true, ["b"]), 62004],
+  ["this machine during a transition", { tls: { ...tls, transition: "allow" } }, local, undefined],
+  ["another machine during a transition", { tls: { ...tls, transition: "prefer" } }, remote, 62004],
+  ["a trusted network during a transition", { tls: { ...tls, transition: "prefer" }, isTrustedNetwork: true }, remote, undefined],
+  ["a certificate during a transition", { tls: { ...tls, transition: "allow" } }, peer(false, []), undefined],
+  ["a trusted network after a transition", { tls: { ...tls, transition: "off" }, isTrustedNetwork: true }, remote, 62004],
 ])("%s", (_name, options, from, code) => {
   const caller = accessRule(options)(from);
   expect(caller.refusal?.code).toBe(code);

@@ -3,15 +3,20 @@
  *
  *   with a CA:      callers that show a certificate which it signed, also on loopback
  *   without a CA:   callers on this machine, or all of them if the network is declared trusted
+ *   in transition:  both of these, so that a cluster can switch TLS on or off one member at a time
  *   anyone else:    only harmless reads, with or without TLS
  */
 import { X509Certificate } from "node:crypto";
 import type { IncomingMessage } from "node:http";
-import { type CodedError, type Peer, type TlsFiles } from "@skein/base";
+import { type CodedError, type Peer, type TlsFilePaths, type TlsFiles } from "@skein/base";
 import { rpcErrors } from "./errors.ts";
 
+export interface ServerTls extends TlsFiles {
+  readonly transition?: TlsFilePaths["transition"];
+}
+
 export interface AccessOptions {
-  readonly tls?: TlsFiles | undefined;
+  readonly tls?: ServerTls | undefined;
   /** With a CA: the common names that callers' certificates may have, even for harmless reads. Empty: any. */
   readonly allowedCommonNames?: readonly string[] | undefined;
   /** Without a CA: callers on other machines need no credential either. */
@@ -34,10 +39,20 @@ type Request = Pick<IncomingMessage, "method" | "url" | "headers">;
 
 const publicPaths = new Set(["/health", "/metrics", "/ready", "/status", "/version", "/grpc.health.v1.Health/Check"]);
 
+/** What a server uses for its own calls to other members. */
+export function outgoingTls(tls: ServerTls | undefined): TlsFiles | undefined {
+  return tls?.transition === "allow" ? undefined : tls;
+}
+
+export function requiresCertificate(tls: ServerTls | undefined): boolean {
+  return tls?.ca !== undefined && (tls.transition ?? "off") === "off";
+}
+
 export function accessRule(options: AccessOptions): (peer: Peer) => Caller {
   const isOwnHost = hostCheck(options);
   const isPublic = (path: string) =>
-    !options.allowedCommonNames?.length && (publicPaths.has(path) || options.isPublicPath?.(path) === true);
+    !(requiresCertificate(options.tls) && options.allowedCommonNames?.length) &&
+    (publicPaths.has(path) || options.isPublicPath?.(path) === true);
   return (peer) => {
     const refusal = refusalOf(options, peer);
     return {
@@ -55,7 +70,8 @@ export function accessRule(options: AccessOptions): (peer: Peer) => Caller {
 }
 
 function refusalOf({ tls, allowedCommonNames = [], isTrustedNetwork }: AccessOptions, peer: Peer): CodedError | null {
-  if (tls?.ca === undefined) return peer.isLocal || isTrustedNetwork === true ? null : rpcErrors.remoteCaller([peer.address]);
+  if (!requiresCertificate(tls) && (peer.isLocal || isTrustedNetwork === true)) return null;
+  if (tls?.ca === undefined) return rpcErrors.remoteCaller([peer.address]);
   if (peer.commonNames === null) return rpcErrors.certificateRequired(["the caller has shown none"]);
   if (allowedCommonNames.length === 0 || peer.commonNames.some((name) => allowedCommonNames.includes(name))) return null;
   return rpcErrors.certificateRequired([`the common name ${JSON.stringify(peer.commonNames.join(","))} is not allowed`]);

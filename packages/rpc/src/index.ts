@@ -1,4 +1,4 @@
-export type { AccessOptions } from "./access.ts";
+export { type AccessOptions, outgoingTls, requiresCertificate, type ServerTls } from "./access.ts";
 export {
   type CallOptions,
   type ClientStream,

@@ -14,7 +14,7 @@ import { createServer as createHttpServer, type Server as HttpServer, type Incom
 import type { Socket } from "node:net";
 import type { Duplex } from "node:stream";
 import { assert, type Peer, type World } from "@skein/base";
-import { type AccessOptions, accessRule } from "./access.ts";
+import { type AccessOptions, accessRule, requiresCertificate } from "./access.ts";
 import { rpcErrors } from "./errors.ts";
 import { type AnswerRoom, answerRoom } from "./grpc/answer-room.ts";
 import { type ByteBudget, receivedBytes } from "./grpc/byte-budget.ts";
@@ -183,6 +183,9 @@ export async function createServer(world: World, options: ServerOptions): Promis
     .catch((error: unknown) => {
       throw rpcErrors.listenFailed([`${options.host}:${options.port}`], error);
     });
+
+  if (access.tls?.ca !== undefined && !requiresCertificate(access.tls))
+    world.log.warn("certificates are optional until tls-transition is off", { port: listener.port });
 
   let closing: Promise<void> | undefined;
   const close = (graceMs = 0) =>

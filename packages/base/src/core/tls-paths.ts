@@ -8,13 +8,18 @@ interface Parts {
   readonly key: string;
 }
 
-export interface TlsFilePaths extends Parts {
+interface Settings extends Parts {
+  /** The steps between no TLS and TLS, at which callers may use either. With `allow` the server itself calls without, with `prefer` with. */
+  readonly transition: "off" | "allow" | "prefer";
+}
+
+export interface TlsFilePaths extends Settings {
   /** Key and place of each: `dm-master.toml:7: ssl-ca`. */
   readonly names: Parts;
 }
 
 /** Throws a `ConfigError` that names the key whose file cannot be read. */
-export function readTlsFiles({ names, ...paths }: TlsFilePaths, readFile: (path: string) => string): Parts {
+export function readTlsFiles({ names, transition, ...paths }: TlsFilePaths, readFile: (path: string) => string): Settings {
   const read = (part: keyof Parts): string => {
     try {
       return readFile(paths[part]);
@@ -23,5 +28,5 @@ export function readTlsFiles({ names, ...paths }: TlsFilePaths, readFile: (path:
       throw new ConfigError([{ file: names[part], path: "", kind: "value", message }]);
     }
   };
-  return { ca: read("ca"), cert: read("cert"), key: read("key") };
+  return { ca: read("ca"), cert: read("cert"), key: read("key"), transition };
 }

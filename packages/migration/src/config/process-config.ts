@@ -21,7 +21,6 @@ import {
   size,
   stringifyToml,
   type TlsFilePaths,
-  type TlsFiles,
   type TSchema,
   Type,
   takeAddress,
@@ -29,6 +28,7 @@ import {
   ValueRefusal,
   words,
 } from "@skein/base";
+import type { ServerTls } from "@skein/rpc";
 import { dmErrors } from "../errors.ts";
 
 const text = (value = "") => Type.String({ default: value });
@@ -42,6 +42,7 @@ const logKeys = {
   "ssl-cert": text(),
   "ssl-key": text(),
   "cert-allowed-cn": Type.Array(Type.String(), { default: [] }),
+  "tls-transition": words(enumerations.tlsTransition, { default: "off" }),
   "trusted-network": Type.Boolean({ default: false }),
   // The output of TiDB DM's `config master` and `config worker` must be usable as a configuration file.
   "config-file": Type.Optional(Type.Unknown()),
@@ -164,6 +165,7 @@ const commonFlags: readonly FlagDefinition[] = [
   { name: "ssl-cert", kind: "text", help: "path of this node's certificate" },
   { name: "ssl-key", kind: "text", help: "path of this node's key" },
   { name: "cert-allowed-cn", kind: "list", help: "common names that may connect" },
+  { name: "tls-transition", kind: "text", help: "while a cluster switches TLS on or off: allow, prefer or off" },
   { name: "trusted-network", kind: "boolean", help: "without TLS, serve callers on other machines too" },
   { name: "advertise-addr", kind: "text", help: "address to advertise, host:port" },
   { name: "name", kind: "text", help: "name of this member, unique in the cluster" },
@@ -225,8 +227,9 @@ export function launchMaster(argv: readonly string[], context: LaunchContext): L
     if (!isReachable(advertise)) throw at.refuse("advertise-addr", dmErrors.advertiseAddress([advertise]));
     const tls = tlsPaths(shape, at, dmErrors.masterTls);
     const name = shape.name === "" ? `dm-master-${context.hostname}` : shape.name;
-    const peerUrls = withScheme(shape["peer-urls"], tls !== null);
-    const advertisePeerUrls = shape["advertise-peer-urls"] === "" ? peerUrls : withScheme(shape["advertise-peer-urls"], tls !== null);
+    const isHttps = tls !== null && tls.transition !== "allow";
+    const peerUrls = withScheme(shape["peer-urls"], isHttps);
+    const advertisePeerUrls = shape["advertise-peer-urls"] === "" ? peerUrls : withScheme(shape["advertise-peer-urls"], isHttps);
     for (const url of advertisePeerUrls.split(",")) {
       if (!URL.canParse(url) || /^\[?(0\.0\.0\.0|::)\]?$/.test(new URL(url).hostname))
         throw at.refuse(shape["advertise-peer-urls"] === "" ? "peer-urls" : "advertise-peer-urls", dmErrors.peerUrls([advertisePeerUrls]));
@@ -382,13 +385,14 @@ function taken<T>(take: () => T, refuse: (problem: string) => Error): T {
 }
 
 function tlsPaths(
-  shape: { "ssl-ca": string; "ssl-cert": string; "ssl-key": string; "cert-allowed-cn": readonly string[] },
+  shape: Pick<Static<typeof workerShape>, "ssl-ca" | "ssl-cert" | "ssl-key" | "cert-allowed-cn" | "tls-transition">,
   at: AtKey,
   error: DefinedError<[string]>,
 ): TlsPaths | null {
   const set = [shape["ssl-ca"], shape["ssl-cert"], shape["ssl-key"]].filter((path) => path !== "").length;
-  if (set === 0) return null;
-  const first = (["ssl-ca", "ssl-cert", "ssl-key"] as const).find((key) => shape[key] !== "") ?? "ssl-ca";
+  const transition = shape["tls-transition"];
+  if (set === 0 && transition === "off") return null;
+  const first = (["ssl-ca", "ssl-cert", "ssl-key"] as const).find((key) => shape[key] !== "") ?? "tls-transition";
   if (set < 3) throw at.refuse(first, error(["`ssl-ca`, `ssl-cert` and `ssl-key` must be given together"]));
   return {
     ca: shape["ssl-ca"],
@@ -396,11 +400,12 @@ function tlsPaths(
     key: shape["ssl-key"],
     names: { ca: at.nameOf("ssl-ca"), cert: at.nameOf("ssl-cert"), key: at.nameOf("ssl-key") },
     certAllowedCn: shape["cert-allowed-cn"],
+    transition,
   };
 }
 
 /** Throws 20002 with the key whose file cannot be read. */
-export function readTls(paths: TlsPaths | null, readFile: (path: string) => string): TlsFiles | null {
+export function readTls(paths: TlsPaths | null, readFile: (path: string) => string): ServerTls | null {
   try {
     return paths === null ? null : readTlsFiles(paths, readFile);
   } catch (error) {

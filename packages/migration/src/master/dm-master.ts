@@ -8,7 +8,7 @@
  * A follower forwards what it is asked to the leader.
  */
 
-import { isAbort, type Logger, TaskGroup, type TlsFiles, unlessAborted, type World } from "@skein/base";
+import { isAbort, type Logger, TaskGroup, unlessAborted, type World } from "@skein/base";
 import {
   campaign,
   electionLeader,
@@ -21,7 +21,17 @@ import {
   type Session,
   textOf,
 } from "@skein/metastore";
-import { createRpcClient, createServer, isRpcError, type Message, neverReached, RpcError, type RpcServer } from "@skein/rpc";
+import {
+  createRpcClient,
+  createServer,
+  isRpcError,
+  type Message,
+  neverReached,
+  outgoingTls,
+  RpcError,
+  type RpcServer,
+  type ServerTls,
+} from "@skein/rpc";
 import { createPasswordCipher, readSecretKey } from "../config/crypto.ts";
 import type { MasterConfig } from "../config/process-config.ts";
 import { dmErrors } from "../errors.ts";
@@ -43,7 +53,7 @@ import { createWorkerClients, type WorkerClients } from "./worker-client.ts";
 
 export interface MasterOptions {
   readonly config: MasterConfig;
-  readonly tls?: TlsFiles;
+  readonly tls?: ServerTls;
   readonly versionText: string;
   readonly parts: MasterParts;
 }
@@ -86,6 +96,8 @@ class MasterProcess implements Master {
   readonly #world: World;
   readonly #options: MasterOptions;
   readonly #log: Logger;
+  /** For calls to workers and other masters. */
+  readonly #tls: { readonly tls?: ServerTls };
   readonly #group = new TaskGroup();
   readonly #settle: { readonly resolve: () => void; readonly reject: (error: unknown) => void };
   #store: MemberStore | null = null;
@@ -106,6 +118,8 @@ class MasterProcess implements Master {
   constructor(world: World, options: MasterOptions) {
     this.#world = world;
     this.#options = options;
+    const tls = outgoingTls(options.tls);
+    this.#tls = tls === undefined ? {} : { tls };
     this.#log = world.log.with({ component: "master", name: options.config.name });
     const { promise, resolve, reject } = Promise.withResolvers<void>();
     this.ended = promise;
@@ -135,7 +149,7 @@ class MasterProcess implements Master {
     const workers = createWorkerClients(this.#world, {
       timeoutMs: config.rpcTimeoutMs,
       callsMax: config.rpcRateBurst * config.sourcesPerWorkerMax,
-      ...(tls === undefined ? {} : { tls }),
+      ...this.#tls,
     });
     this.#workers = workers;
     const cipher = createPasswordCipher(secretKey, (length) => this.#world.random.bytes(length));
@@ -157,10 +171,10 @@ class MasterProcess implements Master {
       notice: () => this.#v1Import?.notice ?? "",
       evict: (isEvicted) => this.#evict(isEvicted),
       masterConfigAt: async (url, signal) => {
-        using client = createRpcClient(this.#world, url, tls === undefined ? {} : { tls });
+        using client = createRpcClient(this.#world, url, this.#tls);
         return String((await client.call(masterWire, "GetMasterCfg", {}, { signal }))["cfg"]);
       },
-      ...(tls === undefined ? {} : { tls }),
+      ...this.#tls,
     };
     const own = createMasterService(context);
     this.#service = withLastKnown(this.#forwarding(own), context);
@@ -270,7 +284,7 @@ class MasterProcess implements Master {
                 this.#log.error("the leader cannot continue; restarting it", { error });
                 round.abort(new DOMException("the leader is broken", "AbortError"));
               },
-              ...(this.#options.tls === undefined ? {} : { tls: this.#options.tls }),
+              ...this.#tls,
             },
             lost,
           );
@@ -294,10 +308,10 @@ class MasterProcess implements Master {
   }
 
   async #campaign(store: Metastore, session: Session, signal: AbortSignal): Promise<Leadership> {
-    const { config, tls } = this.#options;
+    const { config } = this.#options;
     await using watching = new TaskGroup(signal);
     if (this.#store?.cluster != null) {
-      const options = { world: this.#world, store, ownAddr: config.advertiseAddr, log: this.#log, ...(tls === undefined ? {} : { tls }) };
+      const options = { world: this.#world, store, ownAddr: config.advertiseAddr, log: this.#log, ...this.#tls };
       watching.spawn((own) => unseatLostLeaders(options, own));
     }
     const own = { id: config.name, addr: config.advertiseAddr };
@@ -349,7 +363,7 @@ class MasterProcess implements Master {
         const isOwn = addr === this.#options.config.advertiseAddr;
         if (addr === null || (isOwn && this.#isEvicted)) throw dmErrors.notLeader([]);
         if (isOwn) return own[method](request, signal);
-        using client = createRpcClient(this.#world, addr, this.#options.tls === undefined ? {} : { tls: this.#options.tls });
+        using client = createRpcClient(this.#world, addr, this.#tls);
         try {
           return await client.call(masterWire, method, request, { deadlineMs: 600_000, ...(signal === undefined ? {} : { signal }) });
         } catch (error) {
@@ -388,7 +402,7 @@ function aborted(signal: AbortSignal): Promise<never> {
   });
 }
 
-function openStore(world: World, config: MasterConfig, tls: TlsFiles | undefined): Promise<MemberStore> {
+function openStore(world: World, config: MasterConfig, tls: ServerTls | undefined): Promise<MemberStore> {
   return openMemberStore(world, {
     name: config.name,
     dataDir: config.dataDir,
@@ -417,6 +431,6 @@ function openStore(world: World, config: MasterConfig, tls: TlsFiles | undefined
   });
 }
 
-function clientUrl(config: MasterConfig, tls: TlsFiles | undefined): string {
-  return `${tls === undefined ? "http" : "https"}://${config.advertiseAddr}`;
+function clientUrl(config: MasterConfig, tls: ServerTls | undefined): string {
+  return `${outgoingTls(tls) === undefined ? "http" : "https"}://${config.advertiseAddr}`;
 }

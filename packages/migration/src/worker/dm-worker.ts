@@ -10,9 +10,9 @@
  * W2 Sources that were taken away are stopped before new ones are started.
  */
 
-import { isAbort, type Logger, TaskGroup, type TlsFiles, unlessAborted, type World } from "@skein/base";
+import { isAbort, type Logger, TaskGroup, unlessAborted, type World } from "@skein/base";
 import { follow, type Metastore, openMetastore, openSession, textOf } from "@skein/metastore";
-import { createRpcClient, createServer, isRpcError, type RpcServer } from "@skein/rpc";
+import { createRpcClient, createServer, isRpcError, outgoingTls, type RpcServer, type ServerTls } from "@skein/rpc";
 import { createPasswordCipher, type PasswordCipher } from "../config/crypto.ts";
 import { dbConfigOf, type SourceConfig } from "../config/source-config.ts";
 import type { StartOptions, SubtaskConfig } from "../config/subtask-config.ts";
@@ -41,7 +41,7 @@ export interface WorkerOptions {
   readonly keepaliveTtlSeconds: number;
   /** Overrides the sources' `relay-dir`. */
   readonly relayDir?: string;
-  readonly tls?: TlsFiles;
+  readonly tls?: ServerTls;
   /** Common names of the clients that are served; empty: any. */
   readonly certAllowedCn?: readonly string[];
   readonly isTrustedNetwork?: boolean;
@@ -97,12 +97,13 @@ class WorkerProcess implements Worker {
     this.#log = world.log.with({ component: "worker", worker: options.name });
     this.#duties = new Duties(this.#log);
     this.#metrics = createWorkerMetrics(world, options.name, this.#duties);
+    const tls = outgoingTls(options.tls);
     this.#store = openMetastore(world, {
       kind: "etcd",
       endpoints: options.join,
       // Watches on a frozen master stay silent, so it must be noticed and left for another.
       ping: options.join.length > 1 ? { pauseMs: 1000, timeoutMs: 3000 } : undefined,
-      ...(options.tls === undefined ? {} : { tls: options.tls }),
+      ...(tls && { tls }),
     });
     const { promise, resolve, reject } = Promise.withResolvers<void>();
     this.ended = promise;
@@ -176,7 +177,8 @@ class WorkerProcess implements Worker {
 
   /** Until a master takes the registration. Throws when this name belongs to another address. */
   async #register(signal: AbortSignal): Promise<void> {
-    const { name, advertiseAddr, join, tls } = this.#options;
+    const { name, advertiseAddr, join } = this.#options;
+    const tls = outgoingTls(this.#options.tls);
     let pauseMs: number = registerPauseMs.min;
     for (let round = 1; ; round++) {
       const problems: string[] = [];

@@ -1,8 +1,8 @@
 /** The client ports of a member. */
 
-import type { TlsFiles, World } from "@skein/base";
+import type { World } from "@skein/base";
 import { withPage } from "@skein/dashboard/page";
-import { createServer, implement, RpcError, type RpcServer } from "@skein/rpc";
+import { createServer, implement, RpcError, type RpcServer, type ServerTls } from "@skein/rpc";
 import { pdErrors } from "../errors.ts";
 import * as dr from "../wire/dr.ts";
 import * as pdpb from "../wire/pdpb.ts";
@@ -21,7 +21,7 @@ export interface Listeners extends AsyncDisposable {
   readonly port: number;
 }
 
-export async function listen(world: World, config: PdConfig, tls: TlsFiles | undefined, served: Served): Promise<Listeners> {
+export async function listen(world: World, config: PdConfig, tls: ServerTls | undefined, served: Served): Promise<Listeners> {
   await using stack = new AsyncDisposableStack();
   const servers: RpcServer[] = [];
   for (const url of config.clientUrls) {

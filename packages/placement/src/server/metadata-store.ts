@@ -1,5 +1,6 @@
-import type { TlsFiles, World } from "@skein/base";
+import type { World } from "@skein/base";
 import { type MemberStore, openMemberStore } from "@skein/metastore";
+import type { ServerTls } from "@skein/rpc";
 import { pdErrors } from "../errors.ts";
 import type { PdConfig } from "./config/process-config.ts";
 
@@ -7,7 +8,7 @@ import type { PdConfig } from "./config/process-config.ts";
 const operationsMax = 1024;
 
 /** This member's metadata, as its configuration says. Rejects with `joinFailed`, `startEtcd`, and what a file can be refused with. */
-export function openMetadata(world: World, config: PdConfig, tls: TlsFiles | undefined, signal: AbortSignal): Promise<MemberStore> {
+export function openMetadata(world: World, config: PdConfig, tls: ServerTls | undefined, signal: AbortSignal): Promise<MemberStore> {
   return openMemberStore(world, {
     ...config,
     signal,

@@ -6,9 +6,10 @@
  *   lead:   campaign ─▶ read ─▶ serve ─▶ lost, resigned or broken ─▶ campaign …
  */
 
-import { isAbort, type Logger, type LogLevel, TaskGroup, type TlsFiles, type World } from "@skein/base";
+import { isAbort, type Logger, type LogLevel, TaskGroup, type World } from "@skein/base";
 import { withPage } from "@skein/dashboard/page";
 import { etcdServices, type MemberStore, type Metastore, metastoreErrors } from "@skein/metastore";
+import { outgoingTls, type ServerTls } from "@skein/rpc";
 import { withRoster } from "../failover/core/roster.ts";
 import { QuorumRecovery } from "../failover/quorum-recovery.ts";
 import { releaseVersion } from "../version.ts";
@@ -33,7 +34,7 @@ export interface PdServerOptions {
   readonly config: PdConfig;
   readonly hostname: string;
   readonly deployPath: string;
-  readonly tls?: TlsFiles;
+  readonly tls?: ServerTls;
   /** The components, in the order in which they are consulted. */
   readonly components: readonly PdComponent[];
   /** Set through `/admin/log`, and read by the logger's owner. */
@@ -133,7 +134,8 @@ class PdProcess implements PdServer {
   }
 
   async open(closing: AbortSignal): Promise<void> {
-    const { config, tls } = this.#options;
+    const { config } = this.#options;
+    const tls = outgoingTls(this.#options.tls);
     const world = this.#world;
     if (config.undefinedItems.length > 0) this.#log.warn(warningOf(config));
     const quorum = new QuorumRecovery(world, config, () => {
@@ -229,7 +231,7 @@ class PdProcess implements PdServer {
       cluster: parts.cluster,
     });
     const services = [...own, ...metaServices({ pd, store: parts.store, control }), ...etcd];
-    this.#listeners = await listen(world, config, tls, { services, http: withPage("regions", router.listener) });
+    this.#listeners = await listen(world, config, this.#options.tls, { services, http: withPage("regions", router.listener) });
     this.#log.info("the placement driver is listening", { urls: config.clientUrls.join(","), cluster: String(clusterId), port: this.port });
     this.#group.spawn((signal) => this.#campaignOn(parts.store, pd, members, signal));
     const { cluster } = parts;
@@ -331,7 +333,7 @@ class PdProcess implements PdServer {
   }
 
   async #isHealthy(members: Members, member: Member): Promise<boolean> {
-    return member.member_id === members.selfId || (await callMember(this.#world, this.#options.tls, member, "ping"));
+    return member.member_id === members.selfId || (await callMember(this.#world, outgoingTls(this.#options.tls), member, "ping"));
   }
 }
 

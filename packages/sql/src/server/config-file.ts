@@ -46,6 +46,7 @@ function schemaOf(allowsUnknownKeys: boolean) {
         "cluster-ssl-cert": text(),
         "cluster-ssl-key": text(),
         "cluster-verify-cn": Type.Array(Type.String(), { default: [] }),
+        "tls-transition": words(enumerations.tlsTransition, { default: "off" }),
         "skip-grant-table": Type.Boolean({ default: false }),
       },
       false,

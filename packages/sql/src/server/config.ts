@@ -61,6 +61,11 @@ export function readConfig(flags: ParsedFlags["values"], document: ConfigDocumen
     }
   };
   const host = take(takeText, "host");
+  const takeTransition = (given: Given) => {
+    const word = takeWord(given, enumerations.tlsTransition);
+    if (word !== "off" && file.security["cluster-ssl-ca"] === "") throw new ValueRefusal("needs security.cluster-ssl-ca");
+    return word;
+  };
   return {
     host,
     port: take(takePort, "port", "P"),
@@ -84,7 +89,7 @@ export function readConfig(flags: ParsedFlags["values"], document: ConfigDocumen
     slowLogFile: take(takeText, "log.slow-query-file", "log-slow-query"),
     slowMs: file.log["slow-threshold"],
     rootHost: rootHostOf(flags),
-    ...securityOf(file, document),
+    ...securityOf(file, document, take(takeTransition, "security.tls-transition", "tls-transition")),
     warnings,
   };
 }
@@ -94,7 +99,7 @@ function rootHostOf(flags: ParsedFlags["values"]): Config["rootHost"] {
   return flags.get("initialize-insecure") === true ? "%" : undefined;
 }
 
-function securityOf({ security }: ConfigFile, document: ConfigDocument) {
+function securityOf({ security }: ConfigFile, document: ConfigDocument, transition: TlsFilePaths["transition"]) {
   const areSet = (...keys: (keyof typeof security)[]) => {
     const given = keys.find((key) => security[key] !== "");
     const missing = keys.find((key) => security[key] === "");
@@ -107,7 +112,7 @@ function securityOf({ security }: ConfigFile, document: ConfigDocument) {
   const names = { ca: "security.cluster-ssl-ca", cert: "security.cluster-ssl-cert", key: "security.cluster-ssl-key" };
   return {
     clientTls: areSet("ssl-cert", "ssl-key") ? { cert: security["ssl-cert"], key: security["ssl-key"] } : null,
-    clusterTls: hasClusterTls ? { ca, cert, key, names } : null,
+    clusterTls: hasClusterTls ? { ca, cert, key, names, transition } : null,
     allowedCommonNames: security["cluster-verify-cn"],
     isRescueMode: security["skip-grant-table"],
   };

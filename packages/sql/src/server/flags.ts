@@ -13,6 +13,7 @@ export const flags: readonly FlagDefinition[] = [
   { name: "temp-dir", kind: "text", help: "folder for queries that do not fit in memory", defaultText: "the system's" },
   { name: "initialize-insecure", kind: "boolean", help: "in a new cluster, root may connect from anywhere without a password" },
   { name: "initialize-secure", kind: "boolean", help: "in a new cluster, root may connect only from localhost, even with a password" },
+  { name: "tls-transition", kind: "text", help: "while a cluster switches TLS on or off: allow, prefer or off" },
   { name: "config", kind: "text", help: "configuration file; flags override it" },
   { name: "config-check", kind: "boolean", help: "check the configuration and exit" },
   { name: "config-strict", kind: "boolean", help: "refuse unknown keys instead of warning about them" },

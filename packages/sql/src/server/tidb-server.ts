@@ -1,7 +1,7 @@
 /** Puts a SQL server together: the engine, what its sessions share, and its two ports. */
 
 import { causeText, type Logger, type RunningServer, type TlsFiles, type TlsUpgrade, type World } from "@skein/base";
-import { createServer } from "@skein/rpc";
+import { createServer, outgoingTls, type ServerTls } from "@skein/rpc";
 import type { Engine } from "../engine/engine.ts";
 import { engineErrors } from "../engine/errors.ts";
 import { createMemoryEngine } from "../engine/memory/memory-engine.ts";
@@ -20,7 +20,7 @@ export interface Environment extends ProcessFacts {
   readonly temporaryFolder: string;
   readonly slowLog: Logger;
   readonly clientTls: TlsUpgrade | null;
-  readonly clusterTls: TlsFiles | undefined;
+  readonly clusterTls: ServerTls | undefined;
 }
 
 const clusterWaitMsMax = 300_000;
@@ -41,7 +41,7 @@ export async function startTidbServer(world: World, config: Config, environment:
   const spillFolder = await makeSpillFolder(world, environment.temporaryFolder, `tidb-server-${host}-${statusPort}`);
   starting.defer(() => world.disk.remove(spillFolder, { recursive: true }));
 
-  const engine = starting.use(await waitForCluster(world, config, () => openEngine(world, config, clusterTls)));
+  const engine = starting.use(await waitForCluster(world, config, () => openEngine(world, config, outgoingTls(clusterTls))));
   const options = { ...config, world, engine, spillFolder, slowLog, onStatement: durations.observe, address: `${host}:${config.port}` };
   const service = starting.use(await waitForCluster(world, config, () => openSqlService(options)));
   service.globals.describe({ hostname, tidb_slow_log_threshold: String(config.slowMs) });

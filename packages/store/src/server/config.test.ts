@@ -108,6 +108,7 @@ wait-for-lock-timeout = "2s"
     ["[storage]\napi-version = 2", "api-version"],
     ['[log]\nlevel = "loud"', "log.level"],
     ['[security]\nca-path = "x"', "must be set together"],
+    ['[security]\ntls-transition = "allow"', "needs ca-path"],
     ["[pd]\nendpoints = []", "pd.endpoints"],
     ['[coprocessor]\nregion-split-size = "96MB"\nregion-max-size = "1MB"', "region-max-size"],
     ['[security.encryption]\ndata-encryption-method = "aes256-ctr"', "put the data folder on an encrypted disk"],

@@ -5,7 +5,8 @@
  */
 
 import { parseArgs } from "node:util";
-import { ConfigError, isCodedError, type LogLevel, readTlsFiles, type TlsFilePaths, type TlsFiles, takeAddress } from "@skein/base";
+import { ConfigError, isCodedError, type LogLevel, readTlsFiles, type TlsFilePaths, takeAddress } from "@skein/base";
+import type { ServerTls } from "@skein/rpc";
 import { storeErrors } from "../errors.ts";
 import { readConfigFile, valueOf } from "./config-file.ts";
 import { type Key, keys, kibibyte, mebibyte, type Value } from "./options.ts";
@@ -54,6 +55,7 @@ const options = {
   pd: { type: "string", multiple: true },
   "pd-endpoints": { type: "string", multiple: true },
   labels: { type: "string", multiple: true },
+  "tls-transition": { type: "string" },
   "trusted-network": { type: "boolean" },
 } as const;
 
@@ -71,6 +73,7 @@ Flags:
   -s, --data-dir <path>                  data folder, one per store (default ./)
       --labels <k=v,…>                   location of the store: zone=east,host=h1
       --capacity <size>                  disk space to use; 0 means the whole disk
+      --tls-transition <step>            while a cluster switches TLS on or off: allow, prefer or off
       --trusted-network                  without TLS, serve callers on other machines too
   -C, --config <path>                    configuration file (TOML); flags override it
       --config-check                     check the configuration and exit
@@ -134,6 +137,7 @@ export function loadConfig(flags: Flags, readFile: (path: string) => string): Se
   override("storage.data-dir", flags["data-dir"], "--data-dir");
   override("log.level", flags["log-level"], "--log-level");
   override("log.file.filename", flags["log-file"], "--log-file");
+  override("security.tls-transition", flags["tls-transition"], "--tls-transition");
   override("security.trusted-network", flags["trusted-network"]?.toString(), "--trusted-network");
   override("raftstore.capacity", flags.capacity, "--capacity");
   const endpoints = [...(flags.pd ?? []), ...(flags["pd-endpoints"] ?? [])];
@@ -228,6 +232,8 @@ function finish(
   const names = { ca: nameOf("security.ca-path"), cert: nameOf("security.cert-path"), key: nameOf("security.key-path") };
   const given = Object.values(tls).filter((path) => path !== "").length;
   if (given !== 0 && given !== 3) refuse("security.ca-path", "ca-path, cert-path and key-path must be set together");
+  const transition = get("security.tls-transition") as TlsFilePaths["transition"];
+  if (given === 0 && transition !== "off") refuse("security.tls-transition", "needs ca-path, cert-path and key-path");
   return {
     addr,
     advertiseAddr,
@@ -238,7 +244,8 @@ function finish(
     enableTtl: flag("storage.enable-ttl"),
     pdEndpoints: endpoints,
     log: { level: get("log.level") as LogLevel, file: get("log.file.filename"), format, bytesMax: integer("log.file.max-size") * mebibyte },
-    tls: given === 0 ? null : { ...tls, names, allowedCommonNames: values.get("security.cert-allowed-cn") as readonly string[] },
+    tls:
+      given === 0 ? null : { ...tls, names, transition, allowedCommonNames: values.get("security.cert-allowed-cn") as readonly string[] },
     capacityBytes: integer("raftstore.capacity"),
     values,
     warnings,
@@ -305,7 +312,7 @@ function durationText(ms: number): string {
 }
 
 /** Throws `storeErrors.badConfig` with the key whose file cannot be read. */
-export function readTls(tls: ServerConfig["tls"], readFile: (path: string) => string): TlsFiles | null {
+export function readTls(tls: ServerConfig["tls"], readFile: (path: string) => string): ServerTls | null {
   try {
     return tls === null ? null : readTlsFiles(tls, readFile);
   } catch (error) {

@@ -134,6 +134,7 @@ export const keys: Readonly<Record<string, Key>> = {
   "security.cert-path": text(),
   "security.key-path": text(),
   "security.cert-allowed-cn": { kind: "list", value: [] },
+  "security.tls-transition": word("off", enumerations.tlsTransition),
   "security.trusted-network": bool(false),
   "security.redact-info-log": idle({ kind: "redaction", value: false }),
   "security.encryption.data-encryption-method": word("plaintext", {

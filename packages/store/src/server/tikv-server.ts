@@ -8,9 +8,9 @@
  *
  * Started from below, stopped from above; before it stops it hands its leaders over.
  */
-import { TaskGroup, type TlsFiles, type World } from "@skein/base";
+import { TaskGroup, type World } from "@skein/base";
 import { createPdClient, type PdClient } from "@skein/placement/client";
-import { createServer } from "@skein/rpc";
+import { createServer, outgoingTls, type ServerTls } from "@skein/rpc";
 import { cachedScans } from "../pushdown/cached-scans.ts";
 import { ScanThread } from "../pushdown/scan-thread.ts";
 import { createPdLink } from "../raftstore/pd-link.ts";
@@ -53,12 +53,13 @@ const retryMs = 200;
 export async function startTikvServer(
   world: World,
   config: ServerConfig,
-  options: { readonly tls: TlsFiles | null; readonly facts: ProcessFacts; readonly scanThreadEntry?: URL | undefined },
+  options: { readonly tls: ServerTls | null; readonly facts: ProcessFacts; readonly scanThreadEntry?: URL | undefined },
 ): Promise<TikvServer> {
   const { log } = world;
   for (const warning of config.warnings) log.warn(warning);
   const tls = options.tls ?? undefined;
-  const withTls = tls === undefined ? {} : { tls };
+  const outgoing = outgoingTls(tls);
+  const withTls = outgoing === undefined ? {} : { tls: outgoing };
   const startTimeS = Math.floor(world.clock.nowMs() / 1000);
   const listen = splitAddress(config.addr) as { host: string; port: number };
   const { promise: ended, reject: end } = Promise.withResolvers<void>();

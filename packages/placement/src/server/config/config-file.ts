@@ -39,7 +39,7 @@ const processKeys = `client-urls peer-urls advertise-client-urls advertise-peer-
   initial-cluster-state initial-cluster-token join lease tso-save-interval tso-update-physical-interval cluster-version quota-backend-bytes
   auto-compaction-mode auto-compaction-retention-v2 auto-compaction-retention tick-interval election-interval max-request-bytes log.level
   log.format log.file.filename metric.address security.cacert-path security.cert-path security.key-path security.cert-allowed-cn
-  security.trusted-network replication-mode.replication-mode`.split(/\s+/);
+  security.tls-transition security.trusted-network replication-mode.replication-mode`.split(/\s+/);
 const passed = `enable-grpc-gateway max-concurrent-tso-proxy-streamings tso-proxy-recv-from-client-timeout enable-local-tso enable-prevote
   namespace-classifier log.disable-timestamp log.file.max-size log.file.max-days log.file.max-backups log.file.log-rotate
   log.file.compression log.development log.disable-caller log.disable-stacktrace log.disable-error-verbose log.sampling
@@ -295,6 +295,7 @@ function at(table: unknown, path: string): unknown {
 export const fileWords = {
   logLevel: enumerations.logLevel,
   logFormat: enumerations.logFormat,
+  tlsTransition: enumerations.tlsTransition,
   clusterState: enumerations.clusterState,
   compactionMode: enumerations.compactionMode,
   replicationMode: { words: ["majority", "dr-auto-sync"], also: { dr_auto_sync: "dr-auto-sync" } },

@@ -88,6 +88,7 @@ describe("what is refused, in one line", () => {
       "client-urls = '10.0.0.1:2379'",
       "pd.toml:1: client-urls: 10.0.0.1:2379 is not a URL of the form http://host:port; write http://10.0.0.1:2379",
     ],
+    ["[security]\ntls-transition = 'allow'", "security: cacert-path, cert-path and key-path must be given together"],
     ["[security]\ncacert-path = 'ca.pem'", "pd.toml:2: security: cacert-path, cert-path and key-path must be given together"],
   ])("%s", (file, message) => {
     expect(launch(["-config", "pd.toml"], file)).toEqual({ kind: "refuse", message });

@@ -11,9 +11,9 @@ import {
   parseFlags,
   readTlsFiles,
   type TlsFilePaths,
-  type TlsFiles,
   takeWord,
 } from "@skein/base";
+import type { ServerTls } from "@skein/rpc";
 import { plainVersion } from "../../cluster/core/semver.ts";
 import { pdErrors } from "../../errors.ts";
 import { fileWords, openPdFile, type PdFile, withPlace } from "./config-file.ts";
@@ -98,6 +98,7 @@ export const pdFlags: readonly FlagDefinition[] = [
   { name: "metrics-addr", kind: "text", help: "ignored: metrics are served at /metrics on the client port" },
   { name: "L", kind: "text", help: "log level: debug, info, warn, error, fatal (default info)" },
   { name: "log-file", kind: "text", help: "log to this file instead of standard error" },
+  { name: "tls-transition", kind: "text", help: "while a cluster switches TLS on or off: allow, prefer or off" },
   { name: "trusted-network", kind: "boolean", help: "without TLS, serve callers on other machines too" },
   { name: "cacert", kind: "text", help: "path of the CA certificates used to verify peers" },
   { name: "cert", kind: "text", help: "path of this member's certificate" },
@@ -176,6 +177,12 @@ export function logLevelOf(text: string): LogLevel | null {
   }
 }
 
+function transitionOf(text: string): TlsPaths["transition"] | undefined {
+  const { words } = enumerations.tlsTransition;
+  if (text === "") return undefined;
+  return words.find((word) => word === text.toLowerCase()) ?? refuse(`tls-transition ${text} is not one of ${words.join(", ")}`);
+}
+
 /** URLs with commas; without a host they are this machine's. `what` names the key and its place. */
 function urlsOf(what: string, text: string): readonly string[] {
   return text
@@ -225,7 +232,9 @@ function configOf(file: PdFile, flags: ParsedFlags["values"], env: { readonly ho
   const ca = text("cacert", "security.cacert-path");
   const cert = text("cert", "security.cert-path");
   const key = text("key", "security.key-path");
-  if ((ca === "" || cert === "" || key === "") && ca + cert + key !== "")
+  const transition =
+    transitionOf(textOf(flags, "tls-transition")) ?? file.word("security.tls-transition", fileWords.tlsTransition) ?? "off";
+  if ((ca === "" || cert === "" || key === "") && (ca + cert + key !== "" || transition !== "off"))
     refuse(
       `${inFile("security.cacert-path", "security.cert-path", "security.key-path")}security: cacert-path, cert-path and key-path must be given together`,
     );
@@ -254,7 +263,7 @@ function configOf(file: PdFile, flags: ParsedFlags["values"], env: { readonly ho
     labels: file.texts("labels"),
     metricsAddr: text("metrics-addr", "metric.address"),
     log: { level: logLevel, file: logFile, format: file.word("log.format", fileWords.logFormat) ?? "text" },
-    tls: ca === "" ? null : { ca, cert, key, names, certAllowedCn: file.list("security.cert-allowed-cn") ?? [] },
+    tls: ca === "" ? null : { ca, cert, key, names, transition, certAllowedCn: file.list("security.cert-allowed-cn") ?? [] },
     isTrustedNetwork: (flags.get("trusted-network") ?? file.flag("security.trusted-network")) === true,
     dynamic: dynamicOf(file),
     undefinedItems: file.undefinedItems,
@@ -333,7 +342,7 @@ export const sectionForms = { schedule: scheduleForm, replication: replicationFo
 export { replicationModeJson, sectionJson };
 
 /** The files of the paths; null without TLS. Throws a coded refusal with the key whose file cannot be read. */
-export function readTls(paths: TlsPaths | null, readFile: (path: string) => string): TlsFiles | null {
+export function readTls(paths: TlsPaths | null, readFile: (path: string) => string): ServerTls | null {
   try {
     return paths === null ? null : readTlsFiles(paths, readFile);
   } catch (error) {
