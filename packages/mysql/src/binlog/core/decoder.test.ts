@@ -150,3 +150,22 @@ describe("invalid input", () => {
     expect(() => stream.decode(good)).toThrow("binlog checksum mismatch, data may be corrupted");
   });
 });
+
+test.each([
+  [3000, 3],
+  [2, 5000],
+])("the table maps of %i statements with %i new tables each hold until their statement ends", (statementCount, tableCount) => {
+  const stream = decoder(4, true);
+  const withId = (id: number, rest: readonly number[]) => Buffer.from([id & 0xff, id >> 8, 0, 0, 0, 0, ...rest]);
+  const map = (id: number) => event(eventType.tableMap, withId(id, [0, 0, 1, 97, 0, 1, 98, 0, 1, 1, 0, 0]), 0);
+  const rows = (id: number, isLast: boolean) => event(eventType.writeRowsV1, withId(id, [isLast ? 1 : 0, 0, 1, 1, 0, 7]), 0);
+  let decoded = 0;
+  for (let statement = 0; statement < statementCount; statement++) {
+    const ids = Array.from({ length: tableCount }, (_, at) => 1 + statement * tableCount + at);
+    for (const id of ids) stream.decode(map(id));
+    for (const id of ids) if (stream.decode(rows(id, id === ids.at(-1))).kind === "rows") decoded++;
+  }
+  expect(decoded).toBe(statementCount * tableCount);
+  // Those of earlier statements do not pile up.
+  expect(() => stream.decode(rows(1, true))).toThrow(/table number 1 /);
+});

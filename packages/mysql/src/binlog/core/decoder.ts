@@ -25,7 +25,7 @@ import type { BinlogTools } from "./tools.ts";
 const threadSpecificFlag = 0x04;
 const artificialFlag = 0x20;
 const ignorableFlag = 0x80;
-/** Table maps that are remembered. */
+/** Table maps that are remembered from earlier statements, so that they need no parsing when they come again. */
 const tablesMax = 4096;
 /** The CRC-32 of any bytes that are followed by their own. */
 const crcResidue = 0x2144_df1c;
@@ -67,6 +67,8 @@ export class BinlogDecoder {
   /** The tables that were mapped since the annotation, as long as that applies. */
   readonly #annotated = new Set<TableMap>();
   readonly #tables = new Map<number, { readonly body: Buffer; readonly map: TableMap }>();
+  /** A statement's maps all come before its rows, and none of them may be forgotten until it ends. */
+  #isBetweenStatements = true;
   readonly #rowsTools: RowsTools = { tableOf: (id) => this.#tables.get(id)?.map, expand: (bytes) => this.#expand(bytes) };
 
   constructor(options: DecoderOptions) {
@@ -316,18 +318,20 @@ export class BinlogDecoder {
 
   #tableMap(body: Buffer): TableMap {
     const tableId = this.#format.tableIdBytes === 6 ? body.readUIntLE(0, 6) : body.readUInt32LE(0);
+    if (this.#isBetweenStatements && this.#tables.size >= tablesMax) this.#tables.clear();
+    this.#isBetweenStatements = false;
     const known = this.#tables.get(tableId);
     const map = known?.body.equals(body) === true ? known.map : parseTableMap(body, this.#format.tableIdBytes, this.#format.flavor);
     if (this.#annotation !== null) this.#annotated.add(map);
     if (map === known?.map) return map;
-    if (this.#tables.size >= tablesMax) this.#tables.clear();
     this.#tables.set(tableId, { body: Buffer.from(body), map });
     return map;
   }
 
   #rows(body: Buffer, context: Context, action: RowsEvent["action"]): BinlogEvent {
     const annotation = this.#annotation;
-    if (endsStatement(body, this.#format)) this.#annotation = null;
+    this.#isBetweenStatements = endsStatement(body, this.#format);
+    if (this.#isBetweenStatements) this.#annotation = null;
     const { type } = context;
     const facts = this.#facts(context, false);
     return (
