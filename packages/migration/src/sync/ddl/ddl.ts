@@ -178,7 +178,8 @@ export class DdlHandler {
     const [table] = concernedNames(outline, event.schema);
     if (table === undefined || !tables.isWanted(table.schema, table.name) || tables.isCopied(table.schema, table.name, event.end)) return;
     // With IF NOT EXISTS, the source's table may be an older one.
-    if ((await this.#followed.createsNothing(outline, [table], signal)) || (await this.#charsets.learn(table, event.sql, signal))) return;
+    if ((await this.#followed.createsNothing(outline, [table], signal)) || (await this.#charsets.learn(table, outline.keywords, signal)))
+      return;
     const name = quoteTable(table.schema, table.name);
     const reason = "the charset with which it was created is unknown, since the source has changed both the table's and the schema's";
     definitions.warn(`${name} ${reason}`, () => dmErrors.rowsInDoubt([name, reason]));

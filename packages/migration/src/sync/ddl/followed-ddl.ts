@@ -86,7 +86,7 @@ export class FollowedDdl {
     if (ofSequences !== null && isIgnored(ofSequences)) return nothingDone;
     if (outline.hasQuery && names.some(isDue) && logged.isLetPass()) throw dmErrors.statementInBinlog([sql]);
     if (await isDroppedForSwap(this.#options, outline, event, signal)) return nothingDone;
-    const removal = removalOf(outline, event.sql);
+    const removal = removalOf(outline);
     if (removal !== null) await refuseSharedRemoval(this.#options, removal, logged.unfiltered(names), event, signal);
     const mayMiss = isConditional(outline, event, this.#options.flavor);
     // A rename may be that of a view or a temporary table.
@@ -187,7 +187,8 @@ export class FollowedDdl {
 
   async #dropsByOtherName(outline: StatementOutline, event: QueryEvent, signal: AbortSignal): Promise<boolean> {
     const [table] = existing(outline, event.schema);
-    if (outline.what !== "alter table" || table === undefined || !/\bDROP\s+(?:FOREIGN|CHECK|CONSTRAINT)\b/i.test(event.sql)) return false;
+    if (outline.what !== "alter table" || table === undefined || !/ DROP (?:FOREIGN|CHECK|CONSTRAINT) /.test(outline.keywords))
+      return false;
     await this.#readBack.track(table, nameAfter(table, renamesOf(outline, event.schema)), signal);
     return hasOtherNames(await this.#readBack.before([table], signal));
   }

@@ -33,7 +33,7 @@ export async function correctGeneratedCreate(options: DdlHandlerOptions, event: 
   if (outline === null || outline.optionsStart === null || outline.saysCharset) return event;
   const [place] = concernedNames(outline, event.schema);
   if (place === undefined || !options.tables.isWanted(place.schema, place.name)) return event;
-  const collation = await inheritedCollation(options, place, event.sql, signal);
+  const collation = await inheritedCollation(options, place, outline.keywords, signal);
   if (collation === null) return event;
   const sql = `${event.sql.slice(0, outline.optionsStart)} COLLATE ${quoteText(collation)}${event.sql.slice(outline.optionsStart)}`;
   return { ...event, sql, sqlBytes: Buffer.from(sql), clientCollation: utf8mb4GeneralCi };

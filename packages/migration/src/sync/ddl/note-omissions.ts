@@ -58,7 +58,7 @@ function keptByFilters(
   return losing.filter((table) => !passed.has(table) || isKeptFromDrop(table));
 }
 
-const droppingAlter = /\b(?:IGNORE\s+TABLE|(?:REORGANIZE|CONVERT)\s+PARTITION)\b/i;
+const droppingAlter = /^ALTER (?:ONLINE )?IGNORE | (?:REORGANIZE|CONVERT) PARTITION /;
 
 /** The migrated tables whose rows the statement may remove or move. An empty name stands for all of a schema. */
 function losingTables({ tables, filter }: DdlHandlerOptions, outline: StatementOutline, { event }: LoggedDdl): readonly PlaceName[] {
@@ -66,7 +66,7 @@ function losingTables({ tables, filter }: DdlHandlerOptions, outline: StatementO
     const schema = outline.names[0]?.schema ?? event.schema;
     return filter.schemaAllowed(schema) ? [{ schema, name: "" }] : [];
   }
-  const mayDropRows = removalOf(outline, event.sql) !== null || (outline.what === "alter table" && droppingAlter.test(event.sql));
+  const mayDropRows = removalOf(outline) !== null || (outline.what === "alter table" && droppingAlter.test(outline.keywords));
   const isFollowed = ({ schema, name }: PlaceName) => tables.isWanted(schema, name) && !tables.isCopied(schema, name, event.end);
   return mayDropRows ? concernedNames(outline, event.schema).filter(isFollowed) : [];
 }

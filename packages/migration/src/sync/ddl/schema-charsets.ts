@@ -51,7 +51,7 @@ export class SchemaCharsets {
    * Call before a CREATE TABLE that names no charset. The binlog omits the schema's defaults, but the new table shows them even after
    * an ALTER DATABASE. False if both have changed since, which leaves only a guess.
    */
-  async learn(table: PlaceName, sql: string, signal: AbortSignal): Promise<boolean> {
+  async learn(table: PlaceName, keywords: string, signal: AbortSignal): Promise<boolean> {
     const { schema } = table;
     if (this.#followed.has(schema)) return true;
     const present = await this.#ofSource(schema, signal);
@@ -59,7 +59,7 @@ export class SchemaCharsets {
       this.follow(schema, present);
       return true;
     }
-    const found = await collationAtCreation(this.#options, table, sql, signal);
+    const found = await collationAtCreation(this.#options, table, keywords, signal);
     if (found === "unknown") return false;
     if (found !== null) this.follow(schema, { ...found, charset: found.collation.replace(/_.*/, "") });
     return true;

@@ -74,7 +74,7 @@ function askedStart(logged: LoggedDdl): AskedStart | null {
 }
 
 function statementWithCounter(logged: LoggedDdl): DdlStatement | undefined {
-  return /AUTO_INCREMENT[\s=]+\d/i.test(logged.event.sql) ? logged.tryStatements()?.[0] : undefined;
+  return / AUTO_INCREMENT (?:= )?\?/.test(logged.outline?.keywords ?? "") ? logged.tryStatements()?.[0] : undefined;
 }
 
 function startIn(statement: DdlStatement, defaultSchema: string): AskedStart | null {

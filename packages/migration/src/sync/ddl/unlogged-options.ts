@@ -18,12 +18,12 @@ const collationNames = ["CHARACTER SET", "COLLATE"];
 export async function sessionEngine(
   options: DdlHandlerOptions,
   place: PlaceName,
-  sql: string,
+  keywords: string,
   signal: AbortSignal,
 ): Promise<string | null> {
-  if (/\bENGINE\s*=/i.test(sql)) return null;
+  if (/ ENGINE = /.test(keywords)) return null;
   const engine = { own: "ENGINE", usual: "@@global.default_storage_engine", names: ["ENGINE"] };
-  const { own, usual } = await valueAtCreation(options, engine, place, sql, signal);
+  const { own, usual } = await valueAtCreation(options, engine, place, keywords, signal);
   return own ?? usual;
 }
 
@@ -31,22 +31,22 @@ export async function sessionEngine(
 export async function inheritedCollation(
   options: DdlHandlerOptions,
   place: PlaceName,
-  sql: string,
+  keywords: string,
   signal: AbortSignal,
 ): Promise<string | null> {
   const usual = `(SELECT DEFAULT_COLLATION_NAME FROM information_schema.SCHEMATA WHERE SCHEMA_NAME = ${quoteText(place.schema)})`;
   const collation = { own: "TABLE_COLLATION", usual, names: collationNames };
-  return (await valueAtCreation(options, collation, place, sql, signal)).own;
+  return (await valueAtCreation(options, collation, place, keywords, signal)).own;
 }
 
-/** The collation that `sql` gave its table. Null if the table is gone, and "unknown" if it has had another since, or was swapped out. */
+/** The collation that the statement gave its table. Null if the table is gone, and "unknown" if it has had another since, or was swapped out. */
 export async function collationAtCreation(
   { source, pending }: Pick<DdlHandlerOptions, "source" | "pending">,
   place: PlaceName,
-  sql: string,
+  keywords: string,
   signal: AbortSignal,
 ): Promise<{ readonly collation: string } | "unknown" | null> {
-  const fate = await fateOfCreated(pending, place, sql, signal);
+  const fate = await fateOfCreated(pending, place, keywords, signal);
   if (fate === null) {
     // At the swap of an online schema change, the target keeps its own table.
     const renames = (await pending.list(signal)).flatMap(statementRenames);
@@ -56,7 +56,7 @@ export async function collationAtCreation(
   const { rows } = await (await source()).query(`SELECT TABLE_COLLATION ${fromTables(fate.place)}`, signal);
   const collation = rows[0]?.[0];
   // The source may have moved on before it answered.
-  const now = await fateOfCreated(pending, place, sql, signal);
+  const now = await fateOfCreated(pending, place, keywords, signal);
   if (now === null) return null;
   const isKept = now.place.name === fate.place.name && !now.alters.some((alter) => changesOption(alter, collationNames));
   return isKept && collation != null ? { collation } : "unknown";
@@ -66,21 +66,21 @@ export async function collationAtCreation(
 export async function isCompressedByDefault(
   options: DdlHandlerOptions,
   place: PlaceName,
-  sql: string,
+  keywords: string,
   signal: AbortSignal,
 ): Promise<boolean> {
-  if (options.flavor !== "mariadb" || /PAGE_COMPRESSED/i.test(sql)) return false;
+  if (options.flavor !== "mariadb" || / PAGE_COMPRESSED /.test(keywords)) return false;
   const own = `LOCATE(${quoteText("`PAGE_COMPRESSED`='ON'")}, CREATE_OPTIONS) > 0`;
   const compression = { own, usual: "0", names: ["PAGE_COMPRESSED", "`PAGE_COMPRESSED`"] };
-  return (await valueAtCreation(options, compression, place, sql, signal)).own !== null;
+  return (await valueAtCreation(options, compression, place, keywords, signal)).own !== null;
 }
 
-/** `own` is null if the table that `sql` creates got the usual value, or if that can no longer be told. */
+/** `own` is null if the table that the statement creates got the usual value, or if that can no longer be told. */
 async function valueAtCreation(
   { source, pending }: DdlHandlerOptions,
   option: UnloggedOption,
   place: PlaceName,
-  sql: string,
+  keywords: string,
   signal: AbortSignal,
 ): Promise<{ readonly own: string | null; readonly usual: string | null }> {
   const read = async (table: PlaceName) => {
@@ -90,15 +90,15 @@ async function valueAtCreation(
   const [present = null, usual = null] = await read(place);
   // Reading the binlog ahead is costly, and most tables are still there with the usual value.
   if (present === usual) return { own: null, usual };
-  const fate = await fateOfCreated(pending, place, sql, signal);
+  const fate = await fateOfCreated(pending, place, keywords, signal);
   if (fate === null || fate.alters.some((alter) => changesOption(alter, option.names))) return { own: null, usual };
   const [own = null] = fate.place === place ? [present] : await read(fate.place);
   return { own: own === usual ? null : own, usual };
 }
 
-async function fateOfCreated(pending: DdlHandlerOptions["pending"], place: PlaceName, sql: string, signal: AbortSignal) {
+async function fateOfCreated(pending: DdlHandlerOptions["pending"], place: PlaceName, keywords: string, signal: AbortSignal) {
   // The list begins with the current statement if that replaces a table.
-  return fateOf(place, (await pending.list(signal)).slice(/^\s*CREATE\s+OR\s+REPLACE\b/i.test(sql) ? 1 : 0));
+  return fateOf(place, (await pending.list(signal)).slice(keywords.startsWith("CREATE OR REPLACE ") ? 1 : 0));
 }
 
 function fromTables({ schema, name }: PlaceName): string {

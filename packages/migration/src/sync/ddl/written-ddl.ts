@@ -72,11 +72,11 @@ export async function runAsWritten(
     const [alter] = logged.statements();
     if (alter?.kind === "alterTable" && place !== undefined) await refuseDifferentValues(options, alter, place, tracked, event, signal);
   }
-  const checkSurvivors = await watchDroppedRows(options, event.sql, tracked, signal);
+  const checkSurvivors = await watchDroppedRows(options, outline, tracked, signal);
   const exchanged =
     logged.tryStatements()?.some(reusesColumnName) === true ? subject : outline.names.find(({ role }) => role === "exchanged");
   const isCreate = /^create (?:table|sequence)$/.test(outline.what) && place !== undefined;
-  const sourceEngine = isCreate ? await sessionEngine(options, place, event.sql, signal) : null;
+  const sourceEngine = isCreate ? await sessionEngine(options, place, outline.keywords, signal) : null;
   const engine = sourceEngine === null ? null : await supportedEngine(target, sourceEngine, signal);
   const parents = outline.names.flatMap(({ role, schema = event.schema, name }) => (role === "referenced" ? [{ schema, name }] : []));
   const session = writtenSession(event, {
@@ -90,7 +90,7 @@ export async function runAsWritten(
       parents.some(({ schema, name }) => !tables.isWanted(schema, name)) ||
       (parents.length > 0 && [...names, ...parents].some(({ schema, name }) => tables.mayBeCopied(schema, name, event.end))),
   });
-  if (isCreate && (await isCompressedByDefault(options, place, event.sql, signal))) session.push("innodb_compression_default = 1");
+  if (isCreate && (await isCompressedByDefault(options, place, outline.keywords, signal))) session.push("innodb_compression_default = 1");
   const routed = names.map(({ schema, name }) => route(schema, name));
   const outcome = await steps.run(
     {
@@ -144,7 +144,8 @@ export async function runAsWritten(
     const definition = await tables.targetDefinition(to.schema, to.name, signal);
     if (definition !== null) await checkNumbers(options, { source: place, before: tracked, target: definition }, numbering, signal);
   }
-  const keepsDefaults = outline.ifExists || (outline.what === "alter database" && !/\b(?:CHAR(?:SET|ACTER)?|COLLATE)\b/i.test(event.sql));
+  const keepsDefaults =
+    outline.ifExists || (outline.what === "alter database" && !/ (?:CHAR(?:SET|ACTER)?|COLLATE) /.test(outline.keywords));
   if (names.length === 0) await charsets.note(schemaOf, keepsDefaults ? null : router.routeSchema(schemaOf), signal);
   const changes = await readBack.after(
     names,

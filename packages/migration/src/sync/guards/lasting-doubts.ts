@@ -235,7 +235,7 @@ async function mayMissCascades(
 
 /** Whether the ALTER renames, converts or numbers a column, or may drop duplicates. */
 function rewritesRows(before: TableDefinition, after: TableDefinition, logged: LoggedDdl): boolean {
-  if (/\bIGNORE\b/i.test(logged.event.sql) || logged.tryStatements()?.some(reusesColumnName) === true) return true;
+  if (/ IGNORE /.test(logged.outline?.keywords ?? "") || logged.tryStatements()?.some(reusesColumnName) === true) return true;
   const lostNames = addedColumns(after, before).length > 0;
   const typeIn = ({ columns }: TableDefinition, name: string) => columns.find((column) => column.name === name)?.type;
   const isRetyped = ({ name, type }: ColumnDefinition) => JSON.stringify(typeIn(before, name) ?? type) !== JSON.stringify(type);

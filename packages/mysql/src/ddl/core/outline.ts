@@ -47,6 +47,11 @@ export interface StatementOutline {
   /** Lower case: `create table`, `create table like`, `alter table`, `drop sequence`, `rename table` …; `insert`, `set password` for others. */
   readonly what: string;
   readonly names: readonly NameInText[];
+  /**
+   * What the server reads after SET STATEMENT … FOR, for matching clauses: upper case, one space between tokens, and no comments. Literals,
+   * quoted names and the names of tables are `?`.
+   */
+  readonly keywords: string;
   /** CREATE OR REPLACE, IF EXISTS, IF NOT EXISTS. */
   readonly orReplace: boolean;
   readonly ifExists: boolean;
@@ -129,7 +134,8 @@ class Outliner {
     // Of several prefixes, the server applies only the last.
     for (let next = this.#variables(); next.length > 0; next = this.#variables()) variables = next;
     const bodyStart = variables.length === 0 ? 0 : (this.#tokens[this.#at]?.start ?? 0);
-    const first = this.#afterAnalyze(this.#at);
+    const bodyAt = this.#at;
+    const first = this.#afterAnalyze(bodyAt);
     const verb = this.#keyword(first);
     const head = ["CREATE", "ALTER", "DROP", "RENAME", "TRUNCATE"].includes(verb) ? this.#object(first) : null;
     const object = head?.object ?? "";
@@ -165,6 +171,7 @@ class Outliner {
     return {
       what,
       names: this.#names,
+      keywords: this.#keywords(bodyAt),
       orReplace: verb === "CREATE" && second === "OR",
       ifExists: this.#ifExists,
       isTemporary: head?.isTemporary ?? false,
@@ -186,6 +193,14 @@ class Outliner {
   #keyword(at: number): string {
     const token = this.#tokens[at];
     return token === undefined || token.kind === "string" ? "" : token.keyword;
+  }
+
+  #keywords(from: number): string {
+    const nameEnds = new Set(this.#names.map(({ end }) => end));
+    return this.#tokens
+      .slice(from)
+      .map(({ end }, at) => (nameEnds.has(end) ? "" : this.#keyword(from + at)) || "?")
+      .join(" ");
   }
 
   /** MariaDB's `ANALYZE [FORMAT = JSON] UPDATE …` runs the statement that it measures. */

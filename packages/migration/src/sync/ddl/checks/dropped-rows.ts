@@ -3,7 +3,7 @@
  * without a key, the target's first row need not be the source's.
  */
 
-import { quoteIdentifier, quoteTable, type TableDefinition } from "@skein/mysql";
+import { quoteIdentifier, quoteTable, type StatementOutline, type TableDefinition } from "@skein/mysql";
 import { dmErrors } from "../../../errors.ts";
 import { bytesOf } from "../../../target/core/meta-tables.ts";
 import { comparedKey } from "../../../target/row-warning-store.ts";
@@ -23,11 +23,11 @@ export async function watchDroppedRows(
     definitions,
     steps,
   }: Pick<DdlHandlerOptions, "source" | "target" | "router" | "definitions"> & { readonly steps: DdlSteps },
-  sql: string,
+  { keywords }: StatementOutline,
   table: TableDefinition | undefined,
   signal: AbortSignal,
 ): Promise<(() => Promise<void>) | null> {
-  if (table === undefined || !/\bALTER\s+(?:ONLINE\s+)?IGNORE\b/i.test(sql) || !lacksOrder(table)) return null;
+  if (table === undefined || !/^ALTER (?:ONLINE )?IGNORE /.test(keywords) || !lacksOrder(table)) return null;
   const values = table.columns.map(({ name }) => `COALESCE(HEX(CONCAT(${quoteIdentifier(name)})),'-')`);
   const digestsOf = (schema: string, name: string) =>
     `SELECT LEFT(MD5(CONCAT_WS(',',${values.join()})),16) FROM ${quoteTable(schema, name)} LIMIT ${comparedRowsMax}`;

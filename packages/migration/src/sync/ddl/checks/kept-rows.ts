@@ -171,11 +171,12 @@ export async function strictForKeptRows(
   const isStrict = sqlModeNames(sqlMode, flavor).some((mode) => mode.startsWith("STRICT_"));
   if (isStrict || !tables.isWanted(schema, name)) return event;
   const isMerged = (await shards?.isMerged({ schema, table: name })) === true;
+  const parts = (statements() ?? []).flatMap(splitStatement).filter((part) => part.kind === "alterTable");
   // No other clause converts a column that it does not name.
-  const hasOwnText = /\bCONVERT\s+TO\b/i.test(event.sql) && (await ownColumns(options, { schema, name }, signal)).length > 0;
+  const convertsAll = parts.some(({ changes }) => changes.some(({ kind }) => kind === "convertCharset"));
+  const hasOwnText = convertsAll && (await ownColumns(options, { schema, name }, signal)).length > 0;
   const there = await keepingTable(options, { schema, name }, isMerged || hasOwnText, signal);
   if (there === null) return event;
-  const parts = (statements() ?? []).flatMap(splitStatement).filter((part) => part.kind === "alterTable");
   const conversions = parts.filter(({ changes }) => changes.some((change) => convertsValues(change) || setsDefaultCharset(change)));
   const replacesNulls = parts.some(({ changes }) => changes.some((change) => makesNotNull(change, there)));
   if (!replacesNulls && valueLoss(conversions, there, flavor, sessionFacts(event, collationNames)) === null) return event;

@@ -15,7 +15,7 @@ export async function refuseRemoteEngine(options: DdlHandlerOptions, logged: Log
   if (!/\b(?:ENGINE|CONNECTION|COMMENT|REMOTE_\w+)\b/i.test(sql)) return;
   const given = new Map((logged.tryStatements() ?? []).flatMap(optionsOf).map((option) => [option.name, option.value]));
   const isCreate = logged.outline?.what === "create table";
-  const engine = given.get("ENGINE") ?? (isCreate ? await sessionEngine(options, place, sql, signal) : null) ?? "";
+  const engine = given.get("ENGINE") ?? (isCreate ? await sessionEngine(options, place, logged.outline.keywords, signal) : null) ?? "";
   if (isRemote(engine, [...given.keys()]) && logged.isLetPass() && (await supportedEngine(options.target, engine, signal)) !== null)
     throw dmErrors.remoteRows([quoteTable(place.schema, place.name), engine]);
 }

@@ -36,6 +36,14 @@ async function replicate(logged: string, change: Partial<SubtaskConfig>): Promis
   await catchUp({ ...config, ...change });
 }
 
+test("a comment does not hide that a merged table would lose a partition", async () => {
+  const create = "CREATE TABLE t (id INT PRIMARY KEY) PARTITION BY HASH (id); CREATE TABLE u LIKE t; INSERT t VALUES (1)";
+  const logged = "EXECUTE IMMEDIATE 'ALTER TABLE u TRUNCATE /* January */ PARTITION p0'";
+  const config = await prepare(source, target, { copied: create, logged });
+  await expect(catchUp({ ...config, routes: [{ ...merged, schemaPattern: "d" }] })).rejects.toMatchObject({ code: 36140 });
+  expect(await target.sql("SELECT id FROM d.t")).toEqual([{ id: "1" }]);
+});
+
 test.each(["TRUNCATE e.u", "DROP TABLE e.u", "RENAME TABLE e.u TO e.old", "RENAME TABLE e.u TO e._u_old"])(
   "%s stops the task if the table is merged",
   async (sql) => {

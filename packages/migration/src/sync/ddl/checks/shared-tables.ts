@@ -193,9 +193,9 @@ function isSwap({ online }: DdlHandlerOptions, names: readonly PlaceName[]): boo
   );
 }
 
-export function removalOf({ what, orReplace, names }: StatementOutline, sql: string): string | null {
+export function removalOf({ what, orReplace, names, keywords }: StatementOutline): string | null {
   if (what === "drop table" || (orReplace && what.startsWith("create table"))) return "drop";
-  if (what === "truncate table" || (what === "alter table" && /\b(?:DROP|TRUNCATE)\s+PARTITION\b/i.test(sql))) return "empty";
+  if (what === "truncate table" || (what === "alter table" && / (?:DROP|TRUNCATE) PARTITION (?!BY )/.test(keywords))) return "empty";
   if (names.some(({ role }) => role === "exchanged")) return "exchange rows of";
   return names.some(({ role }) => role === "newName") ? "move" : null;
 }

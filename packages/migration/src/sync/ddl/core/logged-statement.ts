@@ -40,6 +40,8 @@ export function outlineEvent(event: QueryEvent, server: LoggingServer): Statemen
   return { ...outline, names };
 }
 
+export const keywordsOf = (event: QueryEvent, server: LoggingServer): string => outlineEvent(event, server)?.keywords ?? "";
+
 /**
  * With the names as the server stores them. Throws if the text does not parse. An operator's statements, and those saved for a tool,
  * have no logged session and so no `sqlMode`.

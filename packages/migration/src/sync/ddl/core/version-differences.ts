@@ -25,10 +25,13 @@ export function dependsOnVersion(
   // An older target would skip a versioned comment that the source ran.
   if (keywords.length !== keywordsOf(sql, dialect, targetVersion).length) return true;
   if (sourceVersion < targetVersion && keywords.some((word) => isReservedLater(word, dialect.flavor, sourceVersion))) return true;
-  if (lacksMysqlCollations(dialect.flavor, targetVersion) && /\bCOLLATE\W+utf8mb4_\w*0900_/i.test(sql)) return true;
+  const code = tokenize(sql, { ...dialect, version: sourceVersion })
+    .map(({ start, end }) => sql.slice(start, end))
+    .join(" ");
+  if (lacksMysqlCollations(dialect.flavor, targetVersion) && /\bCOLLATE\W+utf8mb4_\w*0900_/i.test(code)) return true;
   if (dialect.flavor === "mariadb")
     return targetVersion < defaultCollationsSince && defaultCollations.length > 0 && keywords.some(impliesCollation);
-  if (Math.max(sourceVersion, targetVersion) >= 90_000 && numberAsMember.test(sql)) return true;
+  if (Math.max(sourceVersion, targetVersion) >= 90_000 && numberAsMember.test(code)) return true;
   if (sourceVersion < inlineReferencesSince === targetVersion < inlineReferencesSince) return false;
   return count("REFERENCES") > count("FOREIGN") || keywords.some(omitsReferencedColumns);
 }

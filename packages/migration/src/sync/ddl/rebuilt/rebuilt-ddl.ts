@@ -48,7 +48,7 @@ import { withFinalColumns } from "../core/final-columns.ts";
 import { nameChangesOf } from "../core/former-tables.ts";
 import { parentsWithoutColumns } from "../core/implied-parents.ts";
 import { filterClauses, isIgnored, judgeStatement } from "../core/judge-statement.ts";
-import { parseAsServer } from "../core/logged-statement.ts";
+import { keywordsOf, parseAsServer } from "../core/logged-statement.ts";
 import { keepsTarget } from "../core/rename-evidence.ts";
 import { renamesAndChanges, withRenamesFirst } from "../core/renames-first.ts";
 import type { PlaceName } from "../core/written-statement.ts";
@@ -267,7 +267,7 @@ export class RebuiltDdl {
     const hasOtherCharset = statement.kind === "createTable" && (await this.#learnCharset(statement.table, routed, event, signal));
     const isSpelledOut = lacksPattern || hasOtherCharset || this.#needsOtherExtracted(statement, event);
     // CHARACTER SET DEFAULT means the schema's.
-    if (statement.kind === "alterTable" && /\b(?:CHARSET|SET)\W+DEFAULT\b/i.test(event.sql))
+    if (statement.kind === "alterTable" && / (?:CHARSET|SET) (?:= )?DEFAULT\b/.test(keywordsOf(event, this.#options)))
       await this.#learnCharset(statement.table, routed, event, signal);
     if (statement.kind === "alterTable") {
       await refuseDifferentValues(this.#options, statement, place, before, event, signal);
@@ -364,7 +364,7 @@ export class RebuiltDdl {
   /** The engine decides whether the table's foreign keys take effect. */
   async #withEngine(statement: DdlStatement, place: PlaceName, event: QueryEvent, signal: AbortSignal): Promise<DdlStatement> {
     if (statement.kind !== "createTable" || statement.options.some(({ name }) => name === "ENGINE")) return statement;
-    const engine = await sessionEngine(this.#options, place, event.sql, signal);
+    const engine = await sessionEngine(this.#options, place, keywordsOf(event, this.#options), signal);
     return engine === null ? statement : { ...statement, options: [...statement.options, { name: "ENGINE", value: engine }] };
   }
 
