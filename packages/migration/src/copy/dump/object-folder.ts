@@ -6,7 +6,7 @@ import { dmErrors } from "../../errors.ts";
 import { isNamedLikeDump } from "./core/dump-files.ts";
 import { claimLost, type DumpClaim, type DumpFolder, type DumpWriter, isClaimName, metadataFirst, newClaimName } from "./dump-folder.ts";
 
-/** Stores take parts of at least 5 MiB. */
+/** Stores take parts of at least 5 MiB, and some only if all but the last have one size. */
 const partBytes = 8 * 1024 * 1024;
 const rangeBytes = 2 * 1024 * 1024;
 const requestMsMax = 120_000;
@@ -74,16 +74,18 @@ export class ObjectFolder implements DumpFolder {
     let pending = { pieces: [] as Uint8Array[], sizeBytes: 0 };
     let isFinished = false;
     const flush = async () => {
-      const part = { ...upload, PartNumber: Parts.length + 1, Body: Buffer.concat(pending.pieces) };
-      pending = { pieces: [], sizeBytes: 0 };
+      const bytes = Buffer.concat(pending.pieces);
+      const part = { ...upload, PartNumber: Parts.length + 1, Body: bytes.subarray(0, partBytes) };
+      const rest = bytes.subarray(partBytes);
+      pending = { pieces: [copyBytes(rest)], sizeBytes: rest.length };
       const { ETag } = await this.#send("write", name, (sending) => client.uploadPart(part, sending));
       Parts.push({ PartNumber: part.PartNumber, ETag });
     };
     return {
       append: async (data) => {
-        if (pending.sizeBytes >= partBytes) await flush();
         pending.pieces.push(copyBytes(data));
         pending.sizeBytes += data.length;
+        while (pending.sizeBytes > partBytes) await flush();
       },
       finish: async () => {
         await flush();
