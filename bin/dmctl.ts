@@ -3,6 +3,9 @@ import { nodeWorld, terminalOf } from "@skein/base";
 import { runDmctl } from "../packages/migration/src/control/dmctl.ts";
 import { versionText } from "../packages/migration/src/version.ts";
 
+// This overwrites the arguments in the process list, where other users could read the password.
+if (process.argv.includes("encrypt")) process.title = "dmctl encrypt";
+
 const stop = new AbortController();
 process.once("SIGINT", () => stop.abort(new DOMException("interrupted", "AbortError")));
 process.once("SIGTERM", () => stop.abort(new DOMException("terminated", "AbortError")));

@@ -10,6 +10,8 @@ const aliasedNodesMax = 20_000;
 const aliasDepthMax = 50;
 /** The parser would take minutes to reject deeply nested lists. */
 const depthMax = 500;
+/** The parser's own messages quote the value. */
+const unreadableSecret = "cannot be read; put it in single quotes";
 
 export function yamlDocument(text: string, file: string): ConfigDocument {
   if (isTooDeep(text)) throw new ConfigError([{ file, path: "", kind: "syntax", message: `more than ${depthMax} levels of nesting` }]);
@@ -25,6 +27,8 @@ export function yamlDocument(text: string, file: string): ConfigDocument {
     if (problem.code === "MULTIPLE_DOCS") refuse(line, "", "`---` starts a second document; put each in its own file");
     if (problem.code === "DUPLICATE_KEY")
       refuse(line, "", `keys must be unique, but ${/^[^:,}\n]{0,100}/.exec(text.slice(problem.pos[0]))?.[0]} is given twice; keep one`);
+    const [, key = ""] = /([\w-]+)["']?:\s*[|>]?$/.exec(text.slice(Math.max(0, problem.pos[0] - 100), problem.pos[0])) ?? [];
+    if (isSecretKey(key)) refuse(line, "", `the value of ${key} ${unreadableSecret}`);
     refuse(line, "", `${lowerFirst(problem.message)}${quotesHint(text.slice(problem.pos[0])) || oddSignHint(text, line)}`);
   }
   const walk = new Walk(document, (node) => lines.linePos(node.range?.[0] ?? 0).line, refuse);
@@ -109,6 +113,7 @@ class Walk {
   #throughAlias<T>(alias: Alias, path: string, use: (target: unknown) => T): T {
     if (++this.#aliasDepth > aliasDepthMax) this.#refuse(this.#lineOf(alias), path, "the alias refers to itself");
     const target = alias.resolve(this.#document);
+    if (target === undefined && isSecretKey(path)) this.#refuse(this.#lineOf(alias), path, unreadableSecret);
     if (target === undefined)
       this.#refuse(this.#lineOf(alias), path, `\`*${alias.source}\` is an undefined alias${quotesHint(`*${alias.source}`)}`);
     const result = use(target);

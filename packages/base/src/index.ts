@@ -40,6 +40,7 @@ export { ByteReader, ByteWriter, compareBytes, copyBytes, copyInto, onHeapBytesM
 export { ConfigError, type ConfigProblem, formatConfigProblem } from "./core/config-problem.ts";
 export {
   type Given,
+  isSecretKey,
   previewValue,
   type Range,
   takeAddress,

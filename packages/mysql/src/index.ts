@@ -49,7 +49,7 @@ export {
   mariadbGtidsByReading,
 } from "./binlog/positions.ts";
 export { createRowDecoder } from "./binlog/tools.ts";
-export { type MysqlEndpoint } from "./client/authenticate.ts";
+export { type MysqlEndpoint, type MysqlTls } from "./client/authenticate.ts";
 export {
   type Connection,
   type ConnectionMode,

@@ -10,14 +10,14 @@ export function endpointFromShape(shape: DatabaseShape, where: string, readFile?
 }
 
 export interface PrintOptions {
-  /** Stars in place of the password. */
+  /** Stars in place of secrets. */
   readonly mask?: boolean;
   readonly encrypt?: (text: string) => string;
 }
 
-export function endpointToShape({ tls, ...endpoint }: SourceEndpoint, { mask = false, encrypt }: PrintOptions = {}): DatabaseShape {
+export function endpointToShape({ tls, ...endpoint }: SourceEndpoint, { encrypt }: PrintOptions = {}): DatabaseShape {
   // Prints the contents only, not their alternative keys. Null means no TLS.
   const shape = databaseKeys.write({ ...endpoint, security: securityOf(tls) as unknown as SecurityShape });
   const password = endpoint.password.reveal();
-  return { ...shape, password: mask ? "******" : (encrypt?.(password) ?? password) };
+  return { ...shape, password: encrypt?.(password) ?? password };
 }

@@ -1,5 +1,6 @@
 /** `s3://bucket/prefix?endpoint=…` as a folder of dump files. */
 import { dmErrors } from "../errors.ts";
+import { hidden } from "./secrets.ts";
 
 const optionNames = [
   "endpoint",
@@ -14,7 +15,6 @@ const optionNames = [
   "acl",
   "provider",
 ] as const;
-const hidden = "******";
 
 export interface ObjectUrl {
   readonly bucket: string;
@@ -42,9 +42,4 @@ export function parseObjectUrl(dir: string): ObjectUrl {
   if (options.endpoint !== undefined && !(/^https?:\/\//.test(options.endpoint) && URL.canParse(options.endpoint)))
     throw dmErrors.objectUrl(["endpoint must be an http:// or https:// address"]);
   return { bucket, prefix: path === "" || path.endsWith("/") ? path : `${path}/`, options };
-}
-
-/** Masks the secrets of such URLs anywhere in YAML, TOML or JSON. */
-export function maskUrlSecrets(text: string): string {
-  return text.replaceAll(/([?&](?:secret[-_]access[-_]key|session[-_]token)=)(?:\\.|[^&\s"\\])+/gi, `$1${hidden}`);
 }

@@ -6,7 +6,10 @@ export const securityKeys = block({
   ca: text("ssl-ca", "", "CA certificate file used to verify the server"),
   cert: text("ssl-cert", "", "client certificate file"),
   key: text("ssl-key", "", "file with the key of `ssl-cert`"),
-  certAllowedCn: texts("cert-allowed-cn", "allowed certificate common names"),
+  certAllowedCn: texts(
+    "cert-allowed-cn",
+    "common names of which the server's certificate must have one, instead of naming `host`; `*` allows any",
+  ),
   caBytes: idle("ssl-ca-bytes"),
   certBytes: idle("ssl-cert-bytes"),
   keyBytes: idle("ssl-key-bytes"),

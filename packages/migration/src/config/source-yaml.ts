@@ -5,6 +5,7 @@ import { checkEventFilter } from "./check-rules.ts";
 import { endpointFromShape, endpointToShape, type PrintOptions } from "./endpoint.ts";
 import { at, inFile } from "./place.ts";
 import { readShape } from "./read-shape.ts";
+import { maskSecrets } from "./secrets.ts";
 import type { FileReader } from "./security.ts";
 import type { SourceConfig } from "./source-config.ts";
 import { type SourceShape, sourceKeys } from "./source-keys.ts";
@@ -40,10 +41,11 @@ export function sourceOfShape(shape: SourceShape, readFile?: FileReader): Source
 }
 
 export function sourceToShape(source: SourceConfig, options: PrintOptions = {}): SourceShape {
-  return sourceKeys.write({ ...source, from: endpointToShape(source.from, options) });
+  const shape = sourceKeys.write({ ...source, from: endpointToShape(source.from, options) });
+  return options.mask === true ? maskSecrets(shape) : shape;
 }
 
-/** Prints the file. With `mask`, passwords are replaced by asterisks. */
+/** Prints the file. With `mask`, secrets are replaced by asterisks. */
 export function sourceToYaml(source: SourceConfig, options: PrintOptions = {}): string {
   return stringify(sourceToShape(source, options), { singleQuote: true, lineWidth: 0, indentSeq: false });
 }

@@ -2,7 +2,8 @@
  * One task on one source, with all defaults applied. Frozen and free of run-time state. `makeSubtasks` builds it from task.yaml and
  * source.yaml, `subtaskToToml` stores it, and the worker's `subtaskFromToml` combines it with the source's current configuration.
  */
-import type { Secret, TlsFiles } from "@skein/base";
+import type { Secret } from "@skein/base";
+import type { MysqlTls } from "@skein/mysql";
 
 export type TaskMode = "full" | "incremental" | "all" | "dump" | "load" | "load&sync";
 export type ShardMode = "" | "pessimistic" | "optimistic";
@@ -15,7 +16,7 @@ export interface DbConfig {
   readonly password: Secret;
   /** Session variables, as text. */
   readonly session: Readonly<Record<string, string>>;
-  readonly tls: TlsFiles | null;
+  readonly tls: MysqlTls | null;
 }
 
 export interface TablePattern {

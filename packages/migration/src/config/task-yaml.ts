@@ -8,7 +8,6 @@ import { stringify } from "yaml";
 import { dmErrors } from "../errors.ts";
 import { checkTaskFile, checkTaskRules, taskWarnings } from "./check-task-file.ts";
 import { endpointToShape, type PrintOptions } from "./endpoint.ts";
-import { maskUrlSecrets } from "./object-url.ts";
 import { inFile } from "./place.ts";
 import { readShape } from "./read-shape.ts";
 import {
@@ -21,6 +20,7 @@ import {
   type RouteShape,
   routeKeys,
 } from "./rule-keys.ts";
+import { maskSecrets } from "./secrets.ts";
 import type { FileReader } from "./security.ts";
 import { dbConfigOf, type SourceConfig } from "./source-config.ts";
 import type { SubtaskConfig, TaskMode, TaskPart } from "./subtask-config.ts";
@@ -133,9 +133,7 @@ export function taskToShape(subtasks: readonly (TaskPart & Pick<SubtaskConfig, "
     mydumperConfigName: dumps.nameOf(dumperToShape(part.dumper)),
     mydumper: undefined,
     mydumperThread: 0,
-    loaderConfigName: loads.nameOf(
-      loaderToShape(options.mask === true ? { ...part.loader, dir: maskUrlSecrets(part.loader.dir) } : part.loader, part.name, part.mode),
-    ),
+    loaderConfigName: loads.nameOf(loaderToShape(part.loader, part.name, part.mode)),
     loader: undefined,
     loaderThread: 0,
     syncerConfigName: syncs.nameOf(syncerToShape(part.syncer)),
@@ -143,7 +141,7 @@ export function taskToShape(subtasks: readonly (TaskPart & Pick<SubtaskConfig, "
     syncerThread: 0,
     validatorConfigName: validators.nameOf(validatorToShape(part.validator)),
   }));
-  return taskKeys.write({
+  const shape = taskKeys.write({
     ...first,
     reverse: first.reverse,
     isSharding: undefined,
@@ -164,6 +162,7 @@ export function taskToShape(subtasks: readonly (TaskPart & Pick<SubtaskConfig, "
     removeMeta: false,
     experimental: first,
   });
+  return options.mask === true ? maskSecrets(shape) : shape;
 }
 
 /** Each block once, under a name with a number. */

@@ -1,6 +1,7 @@
 /** What `update-task` would do to one subtask. Planning changes nothing, and throws for whatever cannot be done in place. */
 import { isDeepStrictEqual } from "node:util";
 import type { World } from "@skein/base";
+import { securityOf } from "../config/security.ts";
 import type { SubtaskConfig } from "../config/subtask-config.ts";
 import { dmErrors } from "../errors.ts";
 import { selectionOf } from "../filter/core/table-selection.ts";
@@ -43,7 +44,7 @@ const reported: Settings = {
   "throttle changes": ({ throttle }) => throttle,
   "copy settings change": ({ dumper, loader }) => [dumper, loader],
   "replication settings change": ({ syncer, timezone, collationCompatible }) => [syncer, timezone, collationCompatible],
-  "the target's connection settings change": ({ to }) => [to.user, to.password.reveal(), to.session, to.tls],
+  "the target's connection settings change": ({ to }) => [to.user, to.password.reveal(), to.session, securityOf(to.tls)],
 };
 
 const tableLinesMax = 100;

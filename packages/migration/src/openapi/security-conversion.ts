@@ -1,6 +1,7 @@
 /** TLS material: the OpenAPI has texts, files have base64. Secrets are shown as stars, and stars that come back mean "as it is". */
 import { checkShape } from "@skein/base";
 import { type DatabaseShape, type SecurityShape, securityKeys } from "../config/rule-keys.ts";
+import { hidden, maskSecrets } from "../config/secrets.ts";
 
 export interface ApiSecurity {
   readonly ssl_ca_content: string;
@@ -9,15 +10,15 @@ export interface ApiSecurity {
   readonly cert_allowed_cn?: readonly string[];
 }
 
-export const hidden = "******";
-
-export function shownSecurity(security: SecurityShape | null | undefined): ApiSecurity | null {
+export function shownSecurity(security: Partial<SecurityShape> | null | undefined): ApiSecurity | null {
   if (security === undefined || security === null) return null;
   const content = (base64: string | undefined) => Buffer.from(base64 ?? "", "base64").toString("utf8");
+  const commonNames = security["cert-allowed-cn"] ?? [];
   return {
     ssl_ca_content: content(security["ssl-ca-base64"]),
     ssl_cert_content: content(security["ssl-cert-base64"]),
     ssl_key_content: content(security["ssl-key-base64"]),
+    ...(commonNames.length === 0 ? {} : { cert_allowed_cn: commonNames }),
   };
 }
 
@@ -29,6 +30,7 @@ export function withSecurity(server: DatabaseShape, given: ApiSecurity | null | 
     "ssl-ca-base64": base64(given.ssl_ca_content),
     "ssl-cert-base64": base64(given.ssl_cert_content),
     "ssl-key-base64": base64(given.ssl_key_content),
+    "cert-allowed-cn": given.cert_allowed_cn ?? [],
   };
   return { ...server, security: checkShape(securityKeys.schema, contents, "security") };
 }
@@ -40,8 +42,7 @@ interface WithSecrets {
 
 /** A source, or a task's target, as shown to clients. */
 export function withoutSecrets<T extends WithSecrets>(server: T): T {
-  const { security = null } = server;
-  return { ...server, password: hidden, security: security && { ...security, ssl_key_content: security.ssl_key_content && hidden } };
+  return maskSecrets({ ...server, password: hidden, security: server.security ?? null });
 }
 
 /** Restores the hidden secrets in a client's update. Omitting `security` keeps it; null removes it. */

@@ -3,11 +3,11 @@
  * for changes.
  */
 
-import { checkShape } from "@skein/base";
+import { checkShape, isCodedError } from "@skein/base";
 import type { Keys } from "../config/keys.ts";
-import { maskUrlSecrets } from "../config/object-url.ts";
 import { readShape } from "../config/read-shape.ts";
 import { type DatabaseShape, databaseKeys, type FilterShape } from "../config/rule-keys.ts";
+import { hidden, maskSecrets } from "../config/secrets.ts";
 import { type InstanceShape, instanceKeys, metaKeys, type TaskShape, taskKeys } from "../config/task-keys.ts";
 import { taskParts } from "../config/task-parts.ts";
 import { taskToShape, taskToYaml } from "../config/task-yaml.ts";
@@ -15,7 +15,7 @@ import { dumperKeys, loaderKeys, syncerKeys } from "../config/unit-keys.ts";
 import { loaderOf } from "../config/units.ts";
 import { changeKeys, showKeys } from "./api-keys.ts";
 import type { ApiTask } from "./api-task.ts";
-import { hidden, shownSecurity, withKeptSecrets, withoutSecrets, withSecurity } from "./security-conversion.ts";
+import { shownSecurity, withKeptSecrets, withoutSecrets, withSecurity } from "./security-conversion.ts";
 import { apiFilterOf, changeRules, checkRuleSources, rulesOf } from "./table-rules.ts";
 
 /** Builds task.yaml from a request. `stored` supplies masked secrets and everything that the OpenAPI does not expose. */
@@ -39,9 +39,11 @@ export function taskFromYaml(yaml: string): ApiTask {
   return whole === open(changed(null, task)) ? task : { ...task, task_config_file: whole };
 }
 
+const partsOf = (yaml: string) => taskParts(readShape(taskKeys.schema, yaml, "task.yaml", "decode task config failed"));
+
 /** Blocks have numbered names, each instance refers to one of each kind, and none is unused. */
 function normalShape(yaml: string): TaskShape {
-  const parts = taskParts(readShape(taskKeys.schema, yaml, "task.yaml", "decode task config failed"));
+  const parts = partsOf(yaml);
   const shape = taskToShape(parts);
   const mode = taskKeys.keys.mode.read(shape["task-mode"]);
   // A derived folder is not stored, or it would stop tracking the one it derives from.
@@ -134,7 +136,17 @@ function newInstance(source: string, first: InstanceShape | undefined): Instance
 }
 
 /** The form returned to clients. */
-export const shownTask = (task: ApiTask): ApiTask => ({
-  ...(JSON.parse(maskUrlSecrets(JSON.stringify(task))) as ApiTask),
-  target_config: withoutSecrets(task.target_config),
-});
+export function shownTask({ task_config_file: file, ...task }: ApiTask): ApiTask {
+  const shown = { ...maskSecrets(task), target_config: withoutSecrets(task.target_config) };
+  return file === undefined ? shown : { ...shown, task_config_file: shownFile(file) };
+}
+
+/** A template is stored unchecked, and the secrets of a file that cannot be read cannot be found. */
+function shownFile(yaml: string): string {
+  try {
+    return taskToYaml(partsOf(yaml), { mask: true });
+  } catch (error) {
+    if (isCodedError(error)) return hidden;
+    throw error;
+  }
+}

@@ -3,18 +3,27 @@
  * `ServerSocket` takes over the socket.
  */
 import type { Duplex } from "node:stream";
-import type { Secret, TlsFiles, World } from "@skein/base";
+import type { TLSSocket } from "node:tls";
+import type { Secret, World } from "@skein/base";
 import { type ConnectionOptions, createConnection } from "mysql2";
 import { authPlugins } from "./auth-plugins.ts";
 import { MysqlConnectionError, MysqlServerError } from "./errors.ts";
+
+/** In PEM. The server's certificate must be signed by `ca`, or without one by an authority that the system trusts. */
+export interface MysqlTls {
+  readonly ca?: string | Uint8Array;
+  readonly cert?: string | Uint8Array;
+  readonly key?: Secret;
+  /** The certificate must have one of these common names instead of naming the host. `*` allows any. */
+  readonly commonNames?: readonly string[];
+}
 
 export interface MysqlEndpoint {
   readonly host: string;
   readonly port: number;
   readonly user: string;
   readonly password: Secret;
-  /** With `ca`, the server's certificate must be signed by it and be for `serverName` or the host. */
-  readonly tls?: TlsFiles;
+  readonly tls?: MysqlTls;
   /** Session variables: name → value. Numbers go unquoted, all else is text. */
   readonly session?: Readonly<Record<string, string>>;
   /** For connecting and authenticating together. Default 10 s. */
@@ -35,6 +44,7 @@ interface Internals {
   on(event: "error", run: (error: MysqlTwoError) => void): void;
   removeAllListeners(): void;
   write: (bytes: Buffer) => void;
+  startTLS: (onSecure: (error?: Error) => void) => void;
 }
 
 interface MysqlTwoError extends Error {
@@ -66,9 +76,9 @@ export async function authenticate(world: World, endpoint: MysqlEndpoint, signal
     throw connectFailure(endpoint, error);
   }
   // Node checks a certificate against this name where there is no server name, as with addresses.
-  Object.assign(socket, { _host: endpoint.tls?.serverName ?? endpoint.host });
+  Object.assign(socket, { _host: endpoint.host });
   const options: ConnectionOptions = {
-    host: endpoint.tls?.serverName ?? endpoint.host,
+    host: endpoint.host,
     port: endpoint.port,
     user: endpoint.user,
     password: endpoint.password.reveal(),
@@ -97,6 +107,7 @@ export async function authenticate(world: World, endpoint: MysqlEndpoint, signal
       signal?.addEventListener("abort", onAbort, { once: true });
       const own = createConnection(options) as unknown as Internals;
       connection = own;
+      if (endpoint.tls?.commonNames !== undefined) requireCommonName(own, endpoint.tls.commonNames);
       own.on("connect", (greeting) => {
         // In the same turn, mysql2 would send a query of its own to a server whose default charset is GBK, Shift JIS or their like.
         own.write = () => {};
@@ -130,14 +141,25 @@ function detach(connection: Internals, stream: Duplex, socket: Duplex): void {
   connection.on("error", () => {});
 }
 
-function sslOptions(tls: TlsFiles): NonNullable<ConnectionOptions["ssl"]> {
+/** mysql2 has no option for this, and it sends the login as soon as `onSecure` is called. */
+function requireCommonName(connection: Internals, allowed: readonly string[]): void {
+  const startTls = connection.startTLS.bind(connection);
+  connection.startTLS = (onSecure) =>
+    startTls((error) => {
+      if (error !== undefined || allowed.includes("*")) return onSecure(error);
+      const name = String((connection.stream as TLSSocket).getPeerX509Certificate()?.toLegacyObject().subject.CN);
+      onSecure(allowed.includes(name) ? undefined : new Error(`the certificate's common name ${name} is not in cert-allowed-cn`));
+    });
+}
+
+function sslOptions(tls: MysqlTls): NonNullable<ConnectionOptions["ssl"]> {
   const text = (data: string | Uint8Array) => (typeof data === "string" ? data : Buffer.from(data).toString("utf8"));
   return {
     rejectUnauthorized: true,
-    verifyIdentity: true,
+    verifyIdentity: tls.commonNames === undefined,
     ...(tls.ca === undefined ? {} : { ca: text(tls.ca) }),
     ...(tls.cert === undefined ? {} : { cert: text(tls.cert) }),
-    ...(tls.key === undefined ? {} : { key: text(tls.key) }),
+    ...(tls.key === undefined ? {} : { key: tls.key.reveal() }),
   };
 }
 

@@ -3,6 +3,7 @@ import { type DatabaseServer, startMysql } from "@skein/servers";
 import { afterAll, beforeAll, describe, expect, test } from "vitest";
 import { createPool, type MysqlEndpoint, MysqlServerError, openConnection, quoteByteString, quoteText } from "../index.ts";
 import { adminLogin, families, world } from "../testing/servers.ts";
+import type { MysqlTls } from "./authenticate.ts";
 
 describe.each(families)("connections to %s", (family, start) => {
   let server: DatabaseServer;
@@ -223,12 +224,17 @@ test("TLS checks who signed the server's certificate and for whom", async () => 
   const endpoint = adminLogin(server);
   const ca = await world.disk.readFile(`${server.dataFolder}/ca.pem`);
   const serverName = `MySQL_Server_${server.version.split("-")[0]}_Auto_Generated_Server_Certificate`;
-  await using connection = await openConnection(world, { ...endpoint, tls: { ca, serverName } }, { mode: "text" });
+  await using connection = await openConnection(world, { ...endpoint, tls: { ca, commonNames: ["other", serverName] } }, { mode: "text" });
   expect((await connection.query("SHOW STATUS LIKE 'Ssl_cipher'")).rows[0]?.[1]).toMatch(/^(?:TLS|ECDHE|DHE)[_-]/);
   const text = "é".repeat(20_000_000);
   expect((await connection.query(`SELECT '${text}'`)).rows[0]?.[0] === text).toBe(true);
-  await expect(openConnection(world, { ...endpoint, tls: { ca } }, { mode: "text" })).rejects.toThrow(/does not match/);
-  await expect(openConnection(world, { ...endpoint, tls: {} }, { mode: "text" })).rejects.toThrow(/self-signed/);
+  const open = (tls: MysqlTls) => openConnection(world, { ...endpoint, tls }, { mode: "text" });
+  await expect(open({ ca })).rejects.toThrow(/does not match/);
+  await expect(open({ ca, commonNames: ["other"] })).rejects.toThrow(/is not in cert-allowed-cn/);
+  await expect(open({})).rejects.toThrow(/self-signed/);
+  await expect(open({ commonNames: ["*"] })).rejects.toThrow(/self-signed/);
+  await using any = await open({ ca, commonNames: ["*"] });
+  expect(any.isOpen).toBe(true);
 });
 
 test.each(

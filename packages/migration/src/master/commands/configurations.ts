@@ -1,14 +1,16 @@
 /** `config`: configurations of tasks, sources, masters and workers, and their export; `encrypt`. */
 
-import { Secret } from "@skein/base";
+import { parseToml, Secret, stringifyToml } from "@skein/base";
 import { textOf } from "@skein/metastore";
 import type { PasswordCipher } from "../../config/crypto.ts";
 import { exportedFiles } from "../../config/exported-tasks.ts";
-import { maskUrlSecrets } from "../../config/object-url.ts";
+import { maskSecrets } from "../../config/secrets.ts";
 import type { SourceConfig } from "../../config/source-config.ts";
 import { sourceToYaml } from "../../config/source-yaml.ts";
 import { sourceFromToml } from "../../config/stored.ts";
 import { taskToYaml } from "../../config/task-yaml.ts";
+import type { ApiTask } from "../../openapi/api-task.ts";
+import { shownTask } from "../../openapi/task-conversion.ts";
 import { prefixes } from "../../wire/keys.ts";
 import { sourcesOfTask, taskNames } from "../core/scheduler.ts";
 import { listMasters } from "../list-masters.ts";
@@ -54,7 +56,7 @@ export function configurationCommands(
           case "TaskTemplateType": {
             const item = await store.get(`${prefixes.taskTemplate}${Buffer.from(name, "utf8").toString("hex")}`);
             if (item === null) return { result: false, msg: "task not found", cfg: "" };
-            return { result: true, msg: "", cfg: textOf(item) };
+            return { result: true, msg: "", cfg: JSON.stringify(shownTask(JSON.parse(textOf(item)) as ApiTask)) };
           }
           default:
             return { result: false, msg: `invalid config op '${type === "" ? "InvalidType" : type}'`, cfg: "" };
@@ -119,7 +121,7 @@ export function configurationCommands(
 }
 
 function maskToml(toml: string): string {
-  return maskUrlSecrets(toml).replace(/^(\s*password = )".*"$/gm, '$1"******"');
+  return stringifyToml(maskSecrets(parseToml(toml, "stored subtask")));
 }
 
 function clearPassword(source: SourceConfig, decrypt: (text: string) => string): SourceConfig {
