@@ -179,6 +179,7 @@ describe.each([
     await expect.poll(() => live.why("stuck"), patience).toContain("Finished, Load (100.00 %");
     await live.must("stop-task", "stuck");
 
+    await live.to.query("TRUNCATE stuck.a");
     await inSource.query("LOCK TABLES stuck.b WRITE");
     await live.must("start-task", await live.file("stuck", ["a", "b"]), "--remove-meta");
     const waits = /Load \(99\.\d\d %.*table `stuck`.`b`: copying.*`stuck`.`b` is locked in the source/s;
@@ -188,6 +189,7 @@ describe.each([
     await live.expectEqual("stuck");
     await live.must("stop-task", "stuck");
 
+    await live.to.query("TRUNCATE stuck.a; TRUNCATE stuck.b");
     await inSource.query("XA START 'x'; INSERT stuck.b VALUES (2); XA END 'x'; XA PREPARE 'x'");
     await live.must("start-task", await live.file("stuck", ["a", "b"]), "--remove-meta");
     await expect.poll(() => live.why("stuck"), patience).toContain("prepared XA transactions in the source: 1");

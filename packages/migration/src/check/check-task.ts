@@ -30,7 +30,7 @@ import {
   warn,
 } from "./core/report.ts";
 import { autoIncrementProblems, shardProblems } from "./core/structure.ts";
-import { untestedVersion } from "./core/tested-versions.ts";
+import { newerSourceError } from "./core/tested-versions.ts";
 import { dumperProblems, unevenSelection } from "./dumper-settings.ts";
 import { nativeReplicationRisks } from "./native-replication.ts";
 import { ownSqlProblems } from "./own-sql.ts";
@@ -190,17 +190,38 @@ function countItems(source: Source, signal: AbortSignal): Item[] {
       item: "conn_number",
       name: "dumper_conn_number_checker",
       desc: "check that the source has connections left for the dump",
-      instruction: "Raise `max_connections` at the source, or lower `threads` in `mydumpers`.",
+      instruction: "Raise `max_connections` or the account's `MAX_USER_CONNECTIONS` at the source, or lower `threads` in `mydumpers`.",
       run: async () => {
         const max = Number(await variable(connection, "max_connections", signal));
         const used = Number((await connection.query("SHOW GLOBAL STATUS LIKE 'Threads_connected'", signal)).rows[0]?.[1] ?? 0);
         const wanted = subtask.dumper.threads + 2;
-        if (max === 0 || wanted <= max - used) return [];
+        if (max === 0 || wanted <= max - used) return await accountLimitProblems(connection, wanted, signal);
         return fail(`the dump needs ${wanted} connections, and ${Math.max(0, max - used)} of max_connections ${max} are left`);
       },
     },
   ];
 }
+
+/** The session's value is the account's own limit, if it has one. */
+async function accountLimitProblems(connection: Connection, wanted: number, signal: AbortSignal): Promise<readonly CheckProblem[]> {
+  const max = Number((await connection.query("SHOW SESSION VARIABLES LIKE 'max_user_connections'", signal)).rows[0]?.[1] ?? 0);
+  return max <= 0 || wanted <= max ? [] : fail(`the task needs ${wanted} connections, and the account's max_user_connections is ${max}`);
+}
+
+/** Otherwise the target adds a key of its own to each table that has none. */
+async function lackingForPlainTables(target: Connection, signal: AbortSignal): Promise<string[]> {
+  const setting = "sql_generate_invisible_primary_key";
+  try {
+    if ((await variable(target, setting, signal)) === "ON") await target.execute(`SET SESSION ${setting} = OFF`, signal);
+    return [];
+  } catch (error) {
+    if (!(error instanceof MysqlServerError)) throw error;
+    return [`lack of SESSION_VARIABLES_ADMIN global (*.*) privilege, to turn off ${setting}; `];
+  }
+}
+
+/** For the fence and other records, beside those that write rows. */
+const controlConnections = 3;
 
 const targetPrivileges = ["ALTER", "CREATE", "DELETE", "DROP", "INDEX", "INSERT", "SELECT", "UPDATE"];
 
@@ -212,11 +233,17 @@ function targetItems(sources: readonly Source[], target: Connection, signal: Abo
       item: "conn_number",
       name: "loader_conn_number_checker",
       desc: "check that the target has connections left for the load",
-      instruction: "Raise `max_connections` at the target, or lower `pool-size` in `loaders`.",
+      instruction:
+        "Raise `max_connections` or the account's `MAX_USER_CONNECTIONS` at the target, or lower `threads` in `mydumpers` (for dump files, `pool-size` in `loaders`).",
       run: async () => {
         const max = Number(await variable(target, "max_connections", signal));
         const wanted = subtasks.filter(doesLoad).reduce((sum, { loader }) => sum + loader.poolSize + 1, 0);
-        return max === 0 || wanted <= max ? [] : warn(`the load needs ${wanted} connections, and max_connections is ${max}`);
+        const writers = (each: SubtaskConfig) => (doesDump(each) ? each.dumper.threads : each.loader.poolSize);
+        const needed = subtasks.filter(doesLoad).reduce((sum, each) => sum + writers(each) + controlConnections, 0);
+        return [
+          ...(max === 0 || wanted <= max ? [] : warn(`the load needs ${wanted} connections, and max_connections is ${max}`)),
+          ...(await accountLimitProblems(target, needed, signal)),
+        ];
       },
     });
   }
@@ -234,6 +261,7 @@ function targetItems(sources: readonly Source[], target: Connection, signal: Abo
           const names = targetPrivileges.filter((name) => !grants.has(name, schema));
           return names.length === 0 ? [] : [`lack of ${names.join(", ")} privilege on \`${schema}\`.*; `];
         });
+        lacking.push(...(await lackingForPlainTables(target, signal)));
         return lacking.length === 0 ? [] : warn(lacking.join(""));
       },
     });
@@ -254,17 +282,11 @@ function sourceItems(
   const add = (item: string, name: string, desc: string, instruction: string, run: Item["run"]) =>
     items.push({ item, name, desc, instruction, address, run });
 
-  add(
-    "version",
-    "mysql_version",
-    "check that the version of the source has been tested",
-    "Try the migration before you rely on it.",
-    () => {
-      if (connection.isTiDB) return warn("Migrating from TiDB is still experimental.");
-      const problem = untestedVersion(connection.flavor, connection.serverVersion);
-      return problem === null ? [] : warn(problem);
-    },
-  );
+  add("version", "mysql_version", "check that the version of the source is supported", "Try the migration before you rely on it.", () => {
+    if (connection.isTiDB) return warn("Migrating from TiDB is still experimental.");
+    const problem = newerSourceError(connection);
+    return problem === null ? [] : fail(problem.message);
+  });
 
   const { meta } = subtask;
   if (subtask.mode === "incremental" && (meta !== null || startTime !== "") && !subtask.useRelay) {

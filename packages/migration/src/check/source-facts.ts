@@ -23,6 +23,7 @@ import { tableText } from "../target/core/shown-table.ts";
 import { showCreateTable } from "../target/show-create.ts";
 import { type Grants, parseGrants } from "./core/grants.ts";
 import { unmigratedStorage } from "./core/storage-risks.ts";
+import { refuseOldSource } from "./core/tested-versions.ts";
 
 const structuresAtOnce = 32;
 const tableNamesSql =
@@ -63,6 +64,7 @@ export async function open(world: World, config: DbConfig, scope: "upstream" | "
 }
 
 export async function readSource(subtask: SubtaskConfig, connection: Connection, signal: AbortSignal): Promise<Source> {
+  refuseOldSource(connection);
   const { filter } = selectionOf(subtask);
   const online = subtask.onlineDdl ? createOnlineTables(subtask.shadowTableRules, subtask.trashTableRules) : null;
   const { rows } = await connection.query(tableNamesSql, signal);

@@ -34,12 +34,12 @@ export const dumperKeys = block({
 const onDuplicateKey = choice(
   "on-duplicate-logical",
   ["replace", "error", "ignore"],
-  "what happens to a row whose key is in the target; unset, it replaces every row but [another shard's](sharding.md#keys)",
+  "what happens to a row whose key is in the target; unset, a table that has rows there stops the task",
   {
     refuse: (value) => dmErrors.onDuplicate([value]),
     fallback: "",
     old: "on-duplicate",
-    // The OpenAPI requires `on_duplicate`, so its `replace` is no choice to lose rows of shards. The optional field is.
+    // The OpenAPI requires `on_duplicate`, so its `replace` is no choice to lose rows. The optional field is.
     api: {
       path: "on_duplicate",
       isAlwaysShown: true,

@@ -11,6 +11,7 @@ import {
   type GtidSet,
   type Position,
   parseGtidSet,
+  quoteTable,
   type ResultSet,
   type TableDefinition,
 } from "@skein/mysql";
@@ -132,6 +133,8 @@ export interface CopyStore {
   saveTable(row: Omit<CopyTableRow, "rows" | "bytes">): string;
   registerTable(schema: string, table: string): string;
   registerTarget(schema: string, table: string): string;
+  /** The quoted tables of the target that this source has registered. */
+  registeredTargets(signal: AbortSignal): Promise<Set<string>>;
   /** The other sources of this task that write to the same table of the target. */
   otherSources(targetSchema: string, targetTable: string, signal?: AbortSignal): Promise<string[]>;
   saveChunk(schema: string, table: string, chunk: DoneChunk): string;
@@ -183,6 +186,10 @@ export function createCopyStore(reader: Reader, names: Names, flavor: "mysql" | 
       `INSERT IGNORE INTO ${tableName} (id, cp_schema, cp_table, state) VALUES (${id}, ${textLiteral(schema)}, ${textLiteral(table)}, 'waiting')`,
     registerTarget: (schema, table) =>
       `INSERT IGNORE INTO ${targetsName} (target_schema, target_table, id) VALUES (${textLiteral(schema)}, ${textLiteral(table)}, ${id})`,
+    async registeredTargets(signal) {
+      const { rows } = await reader.query(`SELECT target_schema, target_table FROM ${targetsName} WHERE id = ${id}`, signal);
+      return new Set(rows.map(([schema, table]) => quoteTable(textOf(schema ?? ""), textOf(table ?? ""))));
+    },
     async otherSources(targetSchema, targetTable, signal) {
       const sql = `SELECT id FROM ${targetsName} WHERE target_schema = ${textLiteral(targetSchema)} AND target_table = ${textLiteral(targetTable)} AND id <> ${id} ORDER BY id`;
       return (await reader.query(sql, signal)).rows.map(([source]) => textOf(source ?? ""));

@@ -3,6 +3,7 @@ import { currentPosition, openConnection } from "@skein/mysql";
 import { type DatabaseServer, startMariadb, startMysql } from "@skein/servers";
 import { afterAll, beforeAll, describe, expect, test } from "vitest";
 import type { SubtaskConfig } from "../config/subtask-config.ts";
+import { onDuplicate } from "../testing/subtask.ts";
 import { loadCopyState } from "./copy-store.ts";
 import { createCopyUnit } from "./copy-unit.ts";
 import { endpoint, everyType, never, rowsOf, subtask, world } from "./testing/fixture.ts";
@@ -445,7 +446,7 @@ describe.each([
     await source.sql("CREATE DATABASE d; CREATE TABLE d.t (id INT PRIMARY KEY, v INT); INSERT INTO d.t VALUES (1, 1)");
     const config = subtask(source, target);
     await copy(config);
-    await copy({ ...config, sourceId: "src-2" });
+    await copy(onDuplicate({ ...config, sourceId: "src-2" }, "replace"));
     // Simulate a worker that died during the copy, then change the table.
     await target.sql("UPDATE dm_meta.t_copy_table SET state = 'copying', high_file = NULL WHERE cp_table = 't' AND id = 'src-1'");
     await source.sql("ALTER TABLE d.t ADD COLUMN w INT");

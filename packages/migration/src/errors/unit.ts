@@ -41,6 +41,12 @@ export const unitErrors = {
     (source: string, mode: string) => `${source} has GTID_MODE = ${mode} instead of ON`,
     "Please check the upstream or turn `enable-gtid` off.",
   ),
+  sourceVersion: check(
+    26100,
+    (found: string, supported: string) => `${found} is not supported as a source; ${supported} is`,
+    "Please upgrade an older source, or migrate from an upgraded replica of it. To try a newer one, add `version` to `ignore-checking-items`.",
+    { scope: "upstream", mayHeal: false },
+  ),
   zoneDependentColumn: check(
     26101,
     (column: string) => `generated column ${column} may depend on the session's time zone, and the target computes it in UTC`,
@@ -156,10 +162,9 @@ export const unitErrors = {
     "Please use `stop-task`, empty the task's tables in the target, and use `start-task --remove-meta`.",
     { needsResume: false, mayHeal: false },
   ),
-  earlierRowsMixed: loadUnit(
+  othersRows: loadUnit(
     34032,
-    (table: string, there: string) =>
-      `${table} has to be copied again, but ${there} has rows that the copy did not write, which would be deleted too`,
+    (table: string, harm: string) => `${table} has rows in the target that the copy did not write, ${harm}`,
     "Please save the rows that you want to keep, empty that table in the target, and `resume-task`.",
     { mayHeal: false },
   ),

@@ -351,6 +351,8 @@ describe("a master's HTTP", () => {
     await database.sql(`CREATE DATABASE dm_meta;
       CREATE TABLE dm_meta.oat_syncer_checkpoint SELECT 'oa-1' id, 'bin.000002' binlog_name, 77 binlog_pos, 1 is_global`);
     await api("DELETE", "/tasks/oat");
+    expect(await send("POST", "/tasks", misplaced), "checkpoints stay by default").not.toContain("is lost");
+    await api("DELETE", "/tasks/oat?keep_meta=false");
     expect(await send("POST", "/tasks", misplaced)).toContain("the checkpoint of oa-1 at (bin.000002, 77) is lost");
     for (const path of ["/tasks/oat", "/tasks/twin", "/sources/oa-1", "/sources/oa-2"])
       expect((await api("DELETE", path)).status).toBe(204);

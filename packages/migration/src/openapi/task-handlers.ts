@@ -97,7 +97,7 @@ function checkResult({ unknownFields }: ApiRequest, ...found: readonly string[])
 function keptSources(task: ApiTask, before: ApiTask): string[] {
   const namesIn = (each: ApiTask) => each.source_config.source_conf.map(({ source_name }) => source_name);
   const onlyIn = (one: ApiTask, other: ApiTask) => namesIn(one).filter((source) => !namesIn(other).includes(source));
-  const remedy = "delete the task with keep_meta=true, and create it again";
+  const remedy = "delete the task, and create it again";
   const [added] = onlyIn(task, before);
   if (added !== undefined) throw dmErrors.openapiCommon([`an update cannot add source ${added}; ${remedy}`]);
   return onlyIn(before, task).map((source) => `source ${source} stays in the task as it was; to remove it, ${remedy}`);
@@ -149,7 +149,8 @@ async function deleteTask(request: ApiRequest, context: ApiContext): Promise<und
   if (request.query["force"] !== true && present.some(({ status }) => stagesOfRunning.has(status.stage)))
     throw dmErrors.openapiCommon([`task ${name} have running subtasks, please stop them or delete task with force.`]);
   await ask(context, "OperateTask", { op: "Delete", name }, request.signal);
-  if (request.query["keep_meta"] !== true) await dropMeta(context, yaml, request.signal);
+  // Without its checkpoints, a task that is created again would apply its changes twice. TiDB DM drops them by default.
+  if (request.query["keep_meta"] === false) await dropMeta(context, yaml, request.signal);
   return undefined;
 }
 

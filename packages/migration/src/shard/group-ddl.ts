@@ -23,7 +23,7 @@ import { checkAlterOfKeptRows, warnOfCascadeIntoKept, warnOfDroppedValues } from
 import { refuseOwnValues } from "../sync/ddl/checks/refused-alters.ts";
 import { isConditional, refuseConditionalChange, refuseRenameOfView } from "../sync/ddl/checks/refused-drops.ts";
 import { checkReplacedTables } from "../sync/ddl/checks/replaced-tables.ts";
-import { warnOfLeftovers } from "../sync/ddl/checks/shared-tables.ts";
+import { checkLeftovers } from "../sync/ddl/checks/shared-tables.ts";
 import { withoutCounter } from "../sync/ddl/core/counter-option.ts";
 import { sessionFacts } from "../sync/ddl/core/ddl-session.ts";
 import { nameChangesOf } from "../sync/ddl/core/former-tables.ts";
@@ -323,7 +323,7 @@ export class GroupDdl {
       if (isPassed && outline !== null && isConditional(outline, event, this.#options.flavor))
         await refuseConditionalChange(this.#options, [...changes.dropped, ...changes.renames.map(({ from }) => from)], event, signal);
       await checkReplacedTables(this.#options, changes, event.end, signal);
-      for (const table of isPassed ? changes.created : []) await warnOfLeftovers(this.#options, table, event, signal);
+      for (const table of isPassed ? changes.created : []) await checkLeftovers(this.#options, table, event, signal);
     }
     return await rebuilt.run(statements, event, signal);
   }

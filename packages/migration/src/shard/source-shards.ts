@@ -30,7 +30,7 @@ import { structureOf } from "./core/structure.ts";
 import { takenKeys } from "./core/taken-keys.ts";
 import { noWaits, stillWaiting, type Waits, waitsOf } from "./core/waits.ts";
 import { createShardTables, type GroupStore, groupStoreOf } from "./group-store.ts";
-import { KeyCollisions, protectsShards, type TaskSubtasks } from "./key-collisions.ts";
+import { KeyCollisions, type TaskSubtasks } from "./key-collisions.ts";
 import { guardFormerRows } from "./replayed-rows.ts";
 
 export interface SourceShardsOptions {
@@ -223,7 +223,7 @@ export class SourceShards {
    */
   async refuseCollisions(changes: NetChanges, isSafeOnly: boolean, signal: AbortSignal): Promise<void> {
     const { world, config, target, router, subtasks = async () => [config] } = this.#options;
-    if (isSafeOnly && (config.syncer.safeMode || !protectsShards(config))) return;
+    if (isSafeOnly && (config.syncer.safeMode || ["replace", "ignore"].includes(config.loader.onDuplicateLogical))) return;
     using collisions = new KeyCollisions(world, config, subtasks, signal);
     for (const [plan, keys] of replicatedKeys(changes, isSafeOnly)) {
       const { sourceSchema: schema, sourceTable: table } = plan;

@@ -10,7 +10,7 @@ import { createDumpUnit } from "../copy/dump/dump-unit.ts";
 import { createLoadUnit } from "../copy/dump/load-unit.ts";
 import { endpointOf } from "../endpoint.ts";
 import { listWarnings } from "../target/row-warning-store.ts";
-import { testSubtask } from "../testing/subtask.ts";
+import { onDuplicate, testSubtask } from "../testing/subtask.ts";
 import { twoRows } from "./testing/corner-histories.ts";
 import { catchUp, copyWith, doubtsOf, dumpAndLoad, prepare, warningsOf } from "./testing/history.ts";
 import { mariadb, mysql, mysql8, other, useLeanServers } from "./testing/lean-servers.ts";
@@ -154,10 +154,10 @@ test.each(["DO 0", "INSERT t VALUES (1, 1, 2)"])("reads a table anew that was al
 
 test("a copy and a load store a warning for a table that had rows, which ends when all rows are equal", async () => {
   const copied = "CREATE TABLE t (k INT PRIMARY KEY) SELECT 1 k; CREATE TABLE u LIKE t";
-  const config = await prepare(mariadb, other, { prepared: copied, copied, logged: "DO 0" });
+  const config = await prepare(mariadb, other, { prepared: copied, duplicates: "replace", copied, logged: "DO 0" });
   expect(await doubtsOf(config)).toMatchObject([{ code: 26113, detail: expect.stringContaining("`t`") }]);
   expect(await warningsOf(config)).toEqual([]);
-  await dumpAndLoad(mariadb, other, copied, copied);
+  await dumpAndLoad(mariadb, other, copied, copied, world, "replace");
   expect(await doubtsOf(testSubtask(mariadb, other))).toMatchObject([{ code: 26113 }]);
 });
 
@@ -169,7 +169,8 @@ test("after a full task, warns of tables that it left out", async () => {
 
 test("under another source id, warns of the rows that it copied under the first", async () => {
   const config = { ...(await prepare(mariadb, other, { copied: "CREATE TABLE t SELECT 1 a", logged: "DO 0" })), sourceId: "anew" };
-  await copyWith({ ...config, mode: "full" });
+  await expect(copyWith({ ...config, mode: "full" })).rejects.toMatchObject({ code: 34032 });
+  await copyWith(onDuplicate({ ...config, mode: "full" }, "replace"));
   expect(await doubtsOf(config)).toMatchObject([{ code: 26113 }]);
 });
 

@@ -4,7 +4,7 @@ import { openSql } from "@skein/servers";
 import { describe, expect, test } from "vitest";
 import { createCopyUnit } from "../copy/copy-unit.ts";
 import { endpointOf } from "../endpoint.ts";
-import { testSubtask } from "../testing/subtask.ts";
+import { onDuplicate, testSubtask } from "../testing/subtask.ts";
 import { child, parent, twoRows, withinMariadb } from "./testing/corner-histories.ts";
 import { catchUp, check, doubtsOf, dumpAndLoad, prepare, warningsOf } from "./testing/history.ts";
 import { mariadb, mysql, other, useLeanServers } from "./testing/lean-servers.ts";
@@ -18,6 +18,7 @@ test("a table that is copied again keeps the rows that it had before, until the 
   const table = "CREATE TABLE t (id INT PRIMARY KEY); CREATE TABLE e LIKE t";
   await prepare(mariadb, other, {
     prepared: `${table}; INSERT t VALUES (-1)`,
+    duplicates: "error",
     copied: `${table}; INSERT t VALUES (1); INSERT e VALUES (1)`,
     logged: "ALTER TABLE t ADD KEY k (id); ALTER TABLE e ADD KEY k (id)",
   });
@@ -111,13 +112,13 @@ test("a task is not synced while a transaction that the source has just committe
   }
 });
 
-test("a new table that has rows in the target is reported", async () => {
+test("a new table that may have rows in the target is reported", async () => {
   const history = {
     prepared: "CREATE TABLE n SELECT 5 a; CREATE TABLE e (a INT)",
     copied: twoRows,
     logged: "CREATE TABLE n SELECT 1 a; CREATE TABLE e (a INT)",
   };
-  expect(await warningsOf(await prepare(mariadb, other, history))).toMatchObject([
+  expect(await warningsOf(onDuplicate(await prepare(mariadb, other, history), "error"))).toMatchObject([
     { code: 36156, detail: expect.stringContaining("`n`") },
     { code: 36174 },
   ]);

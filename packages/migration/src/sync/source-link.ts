@@ -1,6 +1,7 @@
 /** The connection for querying the source's definitions and position. The binlog stream uses a separate one. */
 import type { World } from "@skein/base";
 import { type Connection, openConnection } from "@skein/mysql";
+import { refuseOldSource } from "../check/core/tested-versions.ts";
 import type { SubtaskConfig } from "../config/subtask-config.ts";
 import { endpointOf } from "../endpoint.ts";
 import { dmErrors } from "../errors.ts";
@@ -26,12 +27,21 @@ export class SourceLink {
     })
       .then(async (source) => {
         if (this.#config.serverId === 0) await source.ping(signal);
-        this.#connection = source;
         return source;
       })
       .catch((error: unknown) => {
         signal.throwIfAborted();
         throw dmErrors.databaseDriver([], error).with({ scope: "upstream" });
+      })
+      .then((source) => {
+        try {
+          refuseOldSource(source);
+        } catch (error) {
+          source.destroy();
+          throw error;
+        }
+        this.#connection = source;
+        return source;
       })
       .finally(() => {
         this.#opening = null;

@@ -1,7 +1,7 @@
 /** A subtask's configuration for tests, from one server to another. */
 import { Secret } from "@skein/base";
 import type { DatabaseServer } from "@skein/servers";
-import { type DbConfig, emptyTableFilter, type StartOptions, type SubtaskConfig } from "../config/subtask-config.ts";
+import { type DbConfig, emptyTableFilter, type LoaderConfig, type StartOptions, type SubtaskConfig } from "../config/subtask-config.ts";
 
 type Login = Pick<DatabaseServer, "host" | "port" | "user" | "password" | "family">;
 
@@ -101,3 +101,8 @@ export function testSubtask(source: Login, target: Login, change: Partial<Subtas
 }
 
 export const plainStart: StartOptions = { startTime: "", safeModeDurationMs: null, waitTimeOnStopMs: 10_000 };
+
+/** The task with `on-duplicate-logical`, which lets it write to tables that have rows. */
+export function onDuplicate(config: SubtaskConfig, onDuplicateLogical: LoaderConfig["onDuplicateLogical"]): SubtaskConfig {
+  return { ...config, loader: { ...config.loader, onDuplicateLogical } };
+}

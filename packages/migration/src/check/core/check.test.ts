@@ -4,7 +4,7 @@ import { lackingForCopy } from "./copy-privileges.ts";
 import { parseGrants } from "./grants.ts";
 import { type CheckResult, detailOf, passedText, reportOf } from "./report.ts";
 import { autoIncrementProblems, hasRowKey, shardProblems, tableProblems, targetProblems } from "./structure.ts";
-import { untestedVersion } from "./tested-versions.ts";
+import { newerSourceError, refuseOldSource } from "./tested-versions.ts";
 
 describe("grants", () => {
   test("MariaDB's newer names count as the older ones", () => {
@@ -191,10 +191,18 @@ describe("the report", () => {
   });
 });
 
-test("only versions outside of the tested range are worth a warning", () => {
-  for (const version of ["8.0.15", "8.4.3", "9.7.4-2"]) expect(untestedVersion("mysql", version)).toBeNull();
-  for (const version of ["10.11.19-MariaDB-0+deb12u1", "11.8.9-MariaDB"]) expect(untestedVersion("mariadb", version)).toBeNull();
-  expect(untestedVersion("mysql", "5.7.44")).toBe("MySQL 5.7.44 has not been tested as a source; MySQL 8.0 to 9.x has");
-  expect(untestedVersion("mariadb", "10.6.4-MariaDB")).toContain("MariaDB 10.11 to 11.x has");
-  expect(untestedVersion("mariadb", "12.0.1-MariaDB")).not.toBeNull();
+test.each([
+  ["mysql", "5.7.44-log", "old"],
+  ["mysql", "8.0.15", "supported"],
+  ["mysql", "9.7.4-2", "supported"],
+  ["mysql", "26.7.0", "new"],
+  ["mariadb", "10.6.4-MariaDB", "old"],
+  ["mariadb", "10.11.19-MariaDB-0+deb12u1", "supported"],
+  ["mariadb", "11.8.9-MariaDB", "supported"],
+  ["mariadb", "12.0.1-MariaDB", "new"],
+] as const)("as a source, %s %s is %s", (flavor, serverVersion, verdict) => {
+  const source = { flavor, serverVersion, isTiDB: false };
+  if (verdict === "old") expect(() => refuseOldSource(source)).toThrow(/26100/);
+  else refuseOldSource(source);
+  expect(newerSourceError(source)?.code).toBe(verdict === "new" ? 26100 : undefined);
 });

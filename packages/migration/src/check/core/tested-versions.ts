@@ -1,16 +1,34 @@
-import type { ServerFlavor } from "@skein/mysql";
+import type { CodedError } from "@skein/base";
+import type { Connection, ServerFlavor } from "@skein/mysql";
+import { dmErrors } from "../../errors.ts";
 
-/** First version that is tested, and the first after them that is not, as [major, minor]. The tests' own servers are among them. */
-const tested = {
-  mysql: { name: "MySQL", from: [8, 0], before: [10, 0], shown: "8.0 to 9.x" },
-  mariadb: { name: "MariaDB", from: [10, 11], before: [12, 0], shown: "10.11 to 11.x" },
+type Server = Pick<Connection, "flavor" | "serverVersion" | "isTiDB">;
+
+/** The first supported version, and the first after them that is not, as major * 100 + minor. The tests' own servers are among them. */
+const supported = {
+  mysql: { name: "MySQL", from: 800, before: 1000, shown: "8.0 to 9.x" },
+  mariadb: { name: "MariaDB", from: 1011, before: 1200, shown: "10.11 to 11.x" },
 } as const satisfies Record<ServerFlavor, unknown>;
 
-/** The warning for an untested source version, or null. */
-export function untestedVersion(flavor: ServerFlavor, version: string): string | null {
-  const { name, from, before, shown } = tested[flavor];
-  const [major = 0, minor = 0] = version.split(".").map((part) => Number.parseInt(part, 10));
-  const isBefore = ([otherMajor, otherMinor]: readonly [number, number]) =>
-    major < otherMajor || (major === otherMajor && minor < otherMinor);
-  return !isBefore(from) && isBefore(before) ? null : `${name} ${version} has not been tested as a source; ${name} ${shown} has`;
+/** Throws 26100. Older servers mean other collations and defaults by the same definition, which loses rows, so no setting allows them. */
+export function refuseOldSource(source: Server): void {
+  if (!source.isTiDB && seriesOf(source) < supported[source.flavor].from) throw unsupported(source);
+}
+
+/** For the prechecks, which a user who has tried a newer version may leave out. */
+export function newerSourceError(source: Server): CodedError | null {
+  return source.isTiDB || seriesOf(source) < supported[source.flavor].before ? null : unsupported(source);
+}
+
+function seriesOf({ serverVersion }: Server): number {
+  const [major = 0, minor = 0] = serverVersion
+    .replace(/^5\.5\.5-/, "")
+    .split(".")
+    .map((part) => Number.parseInt(part, 10));
+  return major * 100 + minor;
+}
+
+function unsupported({ flavor, serverVersion }: Server): CodedError {
+  const { name, shown } = supported[flavor];
+  return dmErrors.sourceVersion([`${name} ${serverVersion}`, `${name} ${shown}`]);
 }

@@ -247,7 +247,12 @@ class LoadUnit implements Unit {
     const isOwn = isOwnDump(dump.metadata.toString("utf8"));
     await this.#warnOfInexactValues(target, planned, isOwn, signal);
     const byTarget = Map.groupBy(tables.values(), ({ route }) => targetName(route));
-    const places = planned.map(({ route, definition }) => ({ route, isFresh: filled.size === 0 && tableKind(definition) === "table" }));
+    // A load that continues may have been given more tables.
+    const registered = await store.registeredTargets(signal);
+    const places = planned.map(({ route, definition, hasRows }) => ({
+      route,
+      isFresh: !hasRows && !registered.has(quoteTable(route.schema, route.table)) && tableKind(definition) === "table",
+    }));
     const run = { world: this.#world, config, target, store, subtasks: this.#subtasks ?? (async () => [config]) };
     await registerTargets(run, places, signal);
     await checkOtherShards(

@@ -87,17 +87,21 @@ test("a shard that joins while a chunk of the first is being written loses no ro
   expect(await target.sql("SELECT name FROM merged.t WHERE id = 1")).toEqual([{ name: "other" }]);
 });
 
-test.each(["", "--consistency auto"])("equal rows and those of an earlier task are no collisions (%s)", async (extraArgs) => {
-  const dumper = { ...shard("a").dumper, extraArgs };
-  await source.sql("INSERT b.t SELECT * FROM a.t WHERE id = 1501");
-  await copy(shard("a", {}, { dumper }));
-  expect(await copy(shard("b", {}, { dumper }))).toMatchObject({ load: { warnings: [{ code: 36153 }] } });
-  expect(await target.sql("SELECT warning FROM dm_meta.t_row_warning")).toEqual([{ warning: expect.stringContaining('"code":36153') }]);
-  await target.sql("DROP DATABASE dm_meta");
-  await source.sql("UPDATE a.t SET v = 0 WHERE id < 1000; UPDATE b.t SET v = 0, id = id + 10000 WHERE id > 2000");
-  for (const id of ["a", "b"]) await copy(shard(id, {}, { dumper }));
-  expect(await merged()).toEqual(await shards());
-});
+test.each(["", "--consistency auto"])(
+  "equal rows are no collisions, and those of an earlier task are replaced on request (%s)",
+  async (extraArgs) => {
+    const dumper = { ...shard("a").dumper, extraArgs };
+    await source.sql("INSERT b.t SELECT * FROM a.t WHERE id = 1501");
+    await copy(shard("a", {}, { dumper }));
+    expect(await copy(shard("b", {}, { dumper }))).toMatchObject({ load: { warnings: [{ code: 36153 }] } });
+    expect(await target.sql("SELECT warning FROM dm_meta.t_row_warning")).toEqual([{ warning: expect.stringContaining('"code":36153') }]);
+    await target.sql("DROP DATABASE dm_meta");
+    await source.sql("UPDATE a.t SET v = 0 WHERE id < 1000; UPDATE b.t SET v = 0, id = id + 10000 WHERE id > 2000");
+    await expect(copy(shard("a", {}, { dumper }))).rejects.toMatchObject({ code: 34032 });
+    for (const id of ["a", "b"]) await copy(shard(id, { onDuplicateLogical: "replace" }, { dumper }));
+    expect(await merged()).toEqual(await shards());
+  },
+);
 
 test.each([
   ["dropped", "DROP TABLE a.t", {}],
@@ -188,7 +192,9 @@ test.each([
 ])("a row in the way is kept if its source has %s", async (_, subtasks, reason) => {
   await source.sql("INSERT b.t VALUES (1501, 'other', 0)");
   await copy(shard("a"));
-  const copying = copy(shard("b"), { subtasks: async () => subtasks() });
+  // The source is still there when the copy first looks at the table.
+  const answers = [[shard("a"), shard("b")]];
+  const copying = copy(shard("b"), { subtasks: async () => answers.pop() ?? subtasks() });
   await expect(copying).rejects.toMatchObject(collision(reason));
   await expect(copying).rejects.toMatchObject(collision("Duplicate entry '1501'"));
 });
@@ -214,7 +220,10 @@ test("a table without a primary key, and a load, stop at a duplicate", async () 
     const dir = join(folder, id);
     await using dump = createDumpUnit(world, shard(id, { dir }, { mode: "dump" }));
     await dump.run(never);
-    await using unit = createLoadUnit(world, shard(id, { dir }, { mode: "load" }), { worker: "w1" });
+    await using unit = createLoadUnit(world, shard(id, { dir }, { mode: "load" }), {
+      worker: "w1",
+      subtasks: async () => [shard("a"), shard("b")],
+    });
     await unit.run(never);
   };
   await load("a");

@@ -17,6 +17,7 @@ import {
   type TableDefinition,
   typeFacts,
 } from "@skein/mysql";
+import { refuseOldSource } from "../../check/core/tested-versions.ts";
 import { visibleRole } from "../../check/replicated-changes.ts";
 import type { DbConfig } from "../../config/subtask-config.ts";
 import { endpointOf } from "../../endpoint.ts";
@@ -43,6 +44,7 @@ const sourceSession: Readonly<Record<string, string>> = {
 export async function openSource(world: World, db: DbConfig, signal: AbortSignal): Promise<Connection> {
   const connection = await openConnection(world, endpointOf(db), { mode: "bytes", signal, session: sourceSession });
   try {
+    refuseOldSource(connection);
     await connection.execute("SET SESSION TRANSACTION ISOLATION LEVEL REPEATABLE READ", signal);
     // A read takes as long as the target needs for its rows.
     await connection.execute(

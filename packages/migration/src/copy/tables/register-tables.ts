@@ -64,7 +64,10 @@ export async function registerTables(
     });
   }
   run.byTarget = Map.groupBy(run.tables, ({ route }) => nameOf(route));
-  const places = run.tables.map(({ route, kind, row }) => ({ route, isFresh: kind === "table" && row.state === "waiting" }));
+  const places = run.tables.map(({ route, kind, row, rows }) => ({
+    route,
+    isFresh: kind === "table" && row.state === "waiting" && rows === 0,
+  }));
   await registerTargets(run, places, signal);
   await checkOtherShards(
     run,

@@ -12,8 +12,9 @@ import { targetName } from "./structures.ts";
 import { isFilled } from "./table-place.ts";
 
 /**
- * Warns of the tables' triggers, and of rows that they had before the task came to them. The precheck does too, but it may have run long ago,
- * or through a route that shows no warnings. `isFresh`: a plain table that this source has not written to.
+ * Throws 34032 for a table that had rows before the task came to it, unless the task file says what to do with duplicates: the copy and the
+ * safe mode after it would overwrite them. Warns of such rows otherwise, and of triggers. The precheck may have run long ago, or been left out.
+ * `isFresh`: a plain table that this source has not written to.
  */
 export async function registerTargets(
   run: Pick<CopyRun, "world" | "config" | "target" | "store" | "subtasks">,
@@ -33,6 +34,8 @@ export async function registerTargets(
     if (writers.length > 0) subtasks ??= await run.subtasks(signal);
     if (writers.some((id) => isIdOfAny(subtasks ?? [], id))) continue;
     const name = quoteTable(schema, table);
+    if (run.config.loader.onDuplicateLogical === "")
+      throw dmErrors.othersRows([name, "and `on-duplicate-logical` in `loaders` does not say whether they may be replaced"]);
     await storeWarning(run, surplusKey(name), dmErrors.targetNotEmpty([name]), signal);
   }
   await saveAll(

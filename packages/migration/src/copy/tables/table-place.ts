@@ -158,7 +158,10 @@ export async function clearTable(run: CopyRun, table: CopyTable, signal: AbortSi
     );
   }
   if (!isShared && (await hasOthersRows(run, table, signal)))
-    throw dmErrors.earlierRowsMixed([quoteTable(schema, name), quoteTable(route.schema, route.table)]);
+    throw dmErrors.othersRows([
+      quoteTable(route.schema, route.table),
+      `which would be deleted when ${quoteTable(schema, name)} is copied again`,
+    ]);
   if (!isShared && table.row.isTargetOurs) await target.ddl(`DROP TABLE IF EXISTS ${targetName(route)}`, { signal });
   else if (!isShared) {
     const some = [`DELETE FROM ${targetName(route)} LIMIT ${rowsRemovedAtOnce}`];

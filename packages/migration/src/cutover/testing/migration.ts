@@ -35,7 +35,7 @@ export async function startMigration(startServer = startMariadb, enableGtid = fa
   const sourceFile = (server: Account) => `{source-id: s, enable-gtid: ${enableGtid}, from: ${address(server)}}`;
   await ask(master, "OperateSource", { op: "StartSource", config: [sourceFile(source)] });
   const task = `{name: t, task-mode: all, reverse: true, target-database: ${address(target)},
-    mysql-instances: [{source-id: s, block-allow-list: b, route-rules: [r], validator-config-name: v}],
+    mysql-instances: [{source-id: s, block-allow-list: b, route-rules: [r], validator-config-name: v, loader: {on-duplicate-logical: replace}}],
     block-allow-list: {b: {do-dbs: [shop]}}, routes: {r: {schema-pattern: shop, target-schema: store}},
     validators: {v: {mode: full, validate-interval: 100ms, row-error-delay: 1ms}}}`;
   expect(await ask(master, "StartTask", { task })).toMatchObject({ result: true, msg: "" });

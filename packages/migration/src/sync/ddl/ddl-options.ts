@@ -2,6 +2,7 @@
 
 import type { Logger, World } from "@skein/base";
 import type { Connection, Position, SchemaTracker, TrackedChange } from "@skein/mysql";
+import type { SubtaskConfig } from "../../config/subtask-config.ts";
 import type { ExpressionFilter } from "../../expression/core/expression-filter.ts";
 import type { EventFilter } from "../../filter/core/event-filter.ts";
 import type { OnlineDdl, OnlineDdlRecord } from "../../filter/core/online-ddl.ts";
@@ -53,6 +54,8 @@ export interface DdlHandlerOptions {
   /** A filter may omit deletes, and so keep the children of any table that it names, and theirs. */
   readonly omitsCascades: boolean;
   readonly omissions: Omissions;
+  /** What the task file says about rows that the target had before. */
+  readonly onDuplicate: SubtaskConfig["loader"]["onDuplicateLogical"];
   readonly router: Router;
   readonly online: OnlineDdl | null;
   readonly shadowRows: ShadowRows;

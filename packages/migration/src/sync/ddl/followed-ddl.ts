@@ -20,11 +20,11 @@ import {
 import { refuseRemoteEngine } from "./checks/remote-engine.ts";
 import { checkReplacedTables } from "./checks/replaced-tables.ts";
 import {
+  checkLeftovers,
   refuseOtherExtracts,
   refuseSharedAlter,
   refuseSharedRemoval,
   removalOf,
-  warnOfLeftovers,
   warnOfPresentColumns,
 } from "./checks/shared-tables.ts";
 import { refuseViewInTheWay } from "./checks/target-views.ts";
@@ -167,7 +167,7 @@ export class FollowedDdl {
     await refuseRemoteEngine(this.#options, logged, table, signal);
     const isReplaced = outline.orReplace && logged.isLetPass();
     if (outline.what.startsWith("create table") && !isRepeat && !isReplaced && logged.unfiltered([table]).length > 0)
-      await warnOfLeftovers(this.#options, table, event, signal);
+      await checkLeftovers(this.#options, table, event, signal);
     if (outline.what !== "alter table") return;
     await refuseSharedAlter(this.#options, table, logged.tryStatements(), event, signal);
     await checkAlterOfKeptRows(this.#options, table, () => logged.tryStatements(), event, signal);

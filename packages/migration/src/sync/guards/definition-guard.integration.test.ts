@@ -4,7 +4,7 @@ import { afterAll, beforeAll, expect, test, vi } from "vitest";
 import { loadCopyState } from "../../copy/copy-store.ts";
 import { createCopyUnit } from "../../copy/copy-unit.ts";
 import { openSource } from "../../copy/source/source.ts";
-import { testSubtask } from "../../testing/subtask.ts";
+import { onDuplicate, testSubtask } from "../../testing/subtask.ts";
 import { catchUp, check, doubtsOf, prepare, warningsOf } from "../testing/history.ts";
 import { comparedWarnings, expectEqual, never, start, synced, world } from "../testing/running-unit.ts";
 
@@ -187,7 +187,11 @@ test("a target that ignores letter case repeats cascades, reports names that it 
       INSERT INTO User VALUES (1), (2); INSERT INTO Post VALUES (1), (2)`,
     logged: "DELETE FROM User WHERE id = 1; CREATE TABLE IF NOT EXISTS user (id INT PRIMARY KEY)",
   });
-  const running = start({ ...config, caseSensitive: true, to: { ...config.to, session: { foreign_key_checks: "1" } } });
+  const running = start({
+    ...onDuplicate(config, "error"),
+    caseSensitive: true,
+    to: { ...config.to, session: { foreign_key_checks: "1" } },
+  });
   try {
     await synced(running, config);
     expect(await folding.sql("SELECT u FROM d.post")).toEqual([{ u: "2" }]);

@@ -14,7 +14,9 @@ test.each([
   ["CREATE TABLE u LIKE t; RENAME TABLE u TO w", []],
 ])("after %s, rows in doubt have a warning in %j", async (move, names) => {
   const table = "CREATE TABLE t (id INT, v INT); INSERT t VALUES (1, 1)";
-  const warnings = await doubtsOf(await prepare(servers.mariadb, servers.other, { prepared: table, copied: table, logged: move }));
+  const warnings = await doubtsOf(
+    await prepare(servers.mariadb, servers.other, { prepared: table, duplicates: "replace", copied: table, logged: move }),
+  );
   expect(warnings.map(({ detail }) => detail).filter((detail) => detail.includes("they come from"))).toEqual(
     names.map((name) => `rows of \`d\`.\`${name}\` may differ in the target: they come from \`d\`.\`t\`, which had warning 26113`),
   );

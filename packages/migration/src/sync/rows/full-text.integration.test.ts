@@ -58,9 +58,9 @@ test("it has them too if it is added in the target while the task runs", async (
 
 test("it also has all rows of a copy or a load that meets an existing one", async () => {
   const prepared = "CREATE TABLE t (id INT PRIMARY KEY, body TEXT, FULLTEXT (body)); INSERT t VALUES (3, 'old')";
-  await prepare(mariadb, mysql, { prepared, copied: searched, logged: "DO 0" });
+  await prepare(mariadb, mysql, { prepared, duplicates: "replace", copied: searched, logged: "DO 0" });
   expect(await found("apple")).toBe(3);
-  await dumpAndLoad(mariadb, mysql, searched, prepared);
+  await dumpAndLoad(mariadb, mysql, searched, prepared, undefined, "replace");
   expect(await found("apple")).toBe(3);
 });
 

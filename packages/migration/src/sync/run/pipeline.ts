@@ -195,6 +195,7 @@ function createStatements(
       isMeantToKeepRows,
       omitsCascades,
       omissions,
+      onDuplicate: config.loader.onDuplicateLogical,
       router,
       online,
       shadowRows,

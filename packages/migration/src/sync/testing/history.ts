@@ -5,18 +5,20 @@ import { type CodedError, isCodedError, type Logger, nodeWorld, silentLogger } f
 import { currentPosition, openConnection } from "@skein/mysql";
 import type { DatabaseServer } from "@skein/servers";
 import { expect } from "vitest";
-import type { SubtaskConfig } from "../../config/subtask-config.ts";
+import type { LoaderConfig, SubtaskConfig } from "../../config/subtask-config.ts";
 import { createCopyUnit } from "../../copy/copy-unit.ts";
 import { createDumpUnit } from "../../copy/dump/dump-unit.ts";
 import { createLoadUnit } from "../../copy/dump/load-unit.ts";
 import { endpointOf } from "../../endpoint.ts";
-import { testSubtask } from "../../testing/subtask.ts";
+import { onDuplicate, testSubtask } from "../../testing/subtask.ts";
 import type { CopyWatermarks } from "../tables/tables.ts";
 import { comparedWarnings, expectEqual, never, type Running, start, synced, world } from "./running-unit.ts";
 
 export interface History {
   /** Tables that the user created in the target. */
   readonly prepared?: string;
+  /** The copy's `on-duplicate-logical`, which it needs if those have rows. */
+  readonly duplicates?: LoaderConfig["onDuplicateLogical"];
   readonly copied: string;
   readonly logged: string;
   readonly stopsWith?: number;
@@ -31,13 +33,13 @@ export async function copyWith(config: SubtaskConfig, inWorld = world): Promise<
 export async function prepare(
   source: DatabaseServer,
   target: DatabaseServer,
-  { prepared, copied, logged }: History,
+  { prepared, duplicates = "", copied, logged }: History,
   inWorld = world,
 ): Promise<SubtaskConfig> {
   const clean = ["d", "dm_meta", "skein_mark"].map((schema) => `DROP DATABASE IF EXISTS ${schema};`).join("");
   await source.sql(`${clean} CREATE DATABASE d; USE d; ${copied}`);
   await target.sql(prepared === undefined ? clean : `${clean} CREATE DATABASE d; USE d; ${prepared}`);
-  await copyWith(testSubtask(source, target, { mode: "full" }), inWorld);
+  await copyWith(onDuplicate(testSubtask(source, target, { mode: "full" }), duplicates), inWorld);
   await using connection = await openConnection(world, endpointOf(testSubtask(source, target).from), { mode: "text" });
   const { file, offset } = await currentPosition(connection);
   await source.sql(`USE d; ${logged}`);
@@ -115,11 +117,12 @@ export async function dumpAndLoad(
   sql: string,
   prepared = "DO 0",
   inWorld = world,
+  duplicates: History["duplicates"] = "",
 ): Promise<void> {
   await prepare(source, target, { prepared, copied: "", logged: sql });
   await target.sql("DROP DATABASE dm_meta");
   await using folder = await mkdtempDisposable(`${tmpdir()}/skein-json-`);
-  const usual = testSubtask(source, target, { mode: "full" });
+  const usual = onDuplicate(testSubtask(source, target, { mode: "full" }), duplicates);
   const config = { ...usual, loader: { ...usual.loader, dir: `${folder.path}/dump` } };
   await using dump = createDumpUnit(world, config);
   await dump.run(never);

@@ -105,6 +105,7 @@ export async function replicate(world: World, config: SubtaskConfig, history: Sc
       isLeftOutAsSystemTable: () => false,
       omitsCascades: false,
       omissions,
+      onDuplicate: "",
       isMeantToKeepRows: ({ schema, name }) => isFiltered(schema, name) || eventFilter.hasRulesFor(schema, name),
       shadowRows: new ShadowRows(),
       operators,

@@ -3,17 +3,17 @@ import { type DatabaseServer, startMariadb } from "@skein/servers";
 import { afterAll, beforeAll, expect, test } from "vitest";
 import { loadCopyState } from "../../../copy/copy-store.ts";
 import { endpointOf } from "../../../endpoint.ts";
-import { testSubtask } from "../../../testing/subtask.ts";
+import { onDuplicate, testSubtask } from "../../../testing/subtask.ts";
 import { operatorsOf, runOperatorCommand } from "../../error-commands.ts";
-import { catchUp, doubtsOf, prepare, warningsOf } from "../../testing/history.ts";
+import { catchUp, copyWith, doubtsOf, dumpAndLoad, prepare } from "../../testing/history.ts";
 import { never, world } from "../../testing/running-unit.ts";
 
 const servers = new AsyncDisposableStack();
 let source: DatabaseServer;
 let target: DatabaseServer;
 beforeAll(async () => {
-  const own = (server: DatabaseServer) => servers.use(server);
-  [source, target] = await Promise.all([startMariadb(world).then(own), startMariadb(world).then(own)]);
+  const keep = (server: DatabaseServer) => servers.use(server);
+  [source, target] = await Promise.all([startMariadb(world).then(keep), startMariadb(world).then(keep)]);
 });
 afterAll(() => servers.disposeAsync());
 
@@ -74,10 +74,71 @@ test.each(
   await catchUp(config, world, copy);
 });
 
-test("with shard-mode, a new table that has rows in the target is reported", async () => {
-  const create = "CREATE TABLE t (id INT PRIMARY KEY)";
-  const config = await prepare(source, target, { prepared: `${create}; INSERT t VALUES (1)`, copied: "", logged: create });
-  expect(await warningsOf({ ...config, shardMode: "pessimistic" })).toMatchObject([{ code: 36156 }]);
+const create = "CREATE TABLE t (id INT PRIMARY KEY, owner TEXT)";
+const [own, sources] = [`${create}; INSERT t VALUES (1, 'target')`, `${create}; INSERT t VALUES (1, 'source'), (2, 'source')`];
+const owners = async () => (await target.sql("SELECT owner FROM d.t ORDER BY id")).map(({ owner }) => owner);
+
+test("a copy writes to a table that has rows only if the task file says what happens to them", async () => {
+  await expect(prepare(source, target, { prepared: own, copied: sources, logged: "" })).rejects.toMatchObject({ code: 34032 });
+  const config = testSubtask(source, target, { mode: "full" });
+  await expect(copyWith(config), "also when it is resumed").rejects.toMatchObject({ code: 34032 });
+  await expect(copyWith(onDuplicate(config, "error"))).rejects.toThrow(/Duplicate entry/);
+  expect(await owners()).toEqual(["target"]);
+  await copyWith(onDuplicate(config, "replace"));
+  expect(await owners()).toEqual(["source", "source"]);
+});
+
+test("a load does not begin with a table that has rows", async () => {
+  await expect(dumpAndLoad(source, target, sources, own)).rejects.toMatchObject({ code: 34032 });
+  expect(await owners()).toEqual(["target"]);
+});
+
+test.each(["TRUNCATE t", "DROP TABLE t", "DROP DATABASE d"])("%s does not take the rows that a copy was told to keep", async (sql) => {
+  await prepare(source, target, { prepared: own, copied: "", logged: sources });
+  await target.sql("DROP DATABASE dm_meta");
+  const config = onDuplicate(testSubtask(source, target, { mode: "all" }), "ignore");
+  await copyWith(config);
+  await source.sql(`USE d; ${sql}`);
+  await using reader = await openConnection(world, endpointOf(config.to), { mode: "bytes" });
+  await expect(catchUp(config, world, await loadCopyState(reader, config, "mariadb"))).rejects.toThrow(/36061.*before the copy/);
+  expect(await owners()).toEqual(["target", "source"]);
+});
+
+test.each(["", "pessimistic"] as const)("with shard-mode '%s', a new table does not take over the target's rows", async (shardMode) => {
+  const config = { ...(await prepare(source, target, { prepared: own, copied: "", logged: create })), shardMode };
+  await expect(catchUp(config)).rejects.toThrow(/36061.*the task did not write there/);
+  expect(await doubtsOf(onDuplicate(config, "replace"))).toMatchObject([{ code: 36156 }]);
+});
+
+test.each(["DROP DATABASE d", "DROP TABLE IF EXISTS t", "CREATE OR REPLACE TABLE t (id INT)"])(
+  "an incremental task does not let %s take a table that only the target has",
+  async (logged) => {
+    const config = await prepare(source, target, { prepared: own, copied: "", logged });
+    await target.sql("DROP DATABASE dm_meta");
+    await expect(catchUp(config)).rejects.toThrow(/36061.*the task did not write there/);
+    expect(await owners()).toEqual(["target"]);
+  },
+);
+
+test("an incremental task knows the tables that the source had when it caught up", async () => {
+  const config = await prepare(source, target, { copied: sources, logged: "DO 0" });
+  await target.sql("DROP DATABASE dm_meta");
+  await doubtsOf(config);
+  await source.sql("DROP DATABASE d");
+  await catchUp(config);
+  expect(await target.sql("SHOW DATABASES LIKE 'd'")).toEqual([]);
+});
+
+test.each([
+  ["VIEW", "AS SELECT 1"],
+  ["PROCEDURE", "() DO 1"],
+  ["EVENT", "ON SCHEDULE EVERY 1 DAY DISABLE DO DO 1"],
+])("DROP DATABASE waits until the target's own %s is gone", async (kind, rest) => {
+  const config = await prepare(source, target, { prepared: `CREATE ${kind} mine ${rest}`, copied: sources, logged: "DROP DATABASE d" });
+  await expect(catchUp(config)).rejects.toThrow(/36061.*`d`.`mine`, which the task did not create/);
+  await target.sql(`DROP ${kind} d.mine`);
+  await catchUp(config);
+  expect(await target.sql("SHOW DATABASES LIKE 'd'")).toEqual([]);
 });
 
 test.each(["", "pessimistic", "optimistic"] as const)(

@@ -1,10 +1,12 @@
 /** A table that is dropped in the target may hold more than the source has lost. */
 import { type QueryEvent, quoteTable, type ServerFlavor, type StatementOutline, statementTables } from "@skein/mysql";
+import { readPlans } from "../../../copy/copy-plans.ts";
 import { tableKind } from "../../../copy/core/row-rules.ts";
 import { listTables, sourceTable } from "../../../copy/source/source.ts";
 import { dmErrors } from "../../../errors.ts";
-import { hasRows } from "../../../live/servers.ts";
+import { hasRows, rowsIfThere } from "../../../live/servers.ts";
 import { tableName } from "../../../shard/core/group.ts";
+import { textLiteral, textOf } from "../../../target/core/meta-tables.ts";
 import { nullWhenClosed } from "../../../target/target-errors.ts";
 import { excerpt } from "../../core/excerpt.ts";
 import { keepsTarget, type Rename, renamesOf } from "../core/rename-evidence.ts";
@@ -50,9 +52,17 @@ export async function refuseLossByRename(
 }
 
 /**
- * Throws 36061 if one of these tables in the target has rows, and no table of `schema` is known to go there. Without a copy the task
- * knows only the tables that have changed, so it trusts a schema that keeps its name.
+ * The tables in the target, by folded name, to which one of `schema` is known to go. Without a copy the task knows the tables that have
+ * changed or were compared, and those that an earlier copy under its name has filled.
  */
+export async function writtenTables({ tables, router, foldName, target }: DdlHandlerOptions, schema: string, signal: AbortSignal) {
+  const { names, isComplete } = tables.seenIn(schema);
+  const plans = isComplete ? [] : await readPlans(target, `id = ${textLiteral(target.sourceId)}`, signal);
+  const copied = plans.flatMap((each) => (each.schema === schema ? each.plan.place : []));
+  return new Set([...names.map((name) => tableName(router.route(schema, name))), ...copied].map(foldName));
+}
+
+/** Throws 36061 if one of these tables in the target has rows, and no table of `schema` is known to go there. */
 export async function refuseDropOfStrangers(
   options: DdlHandlerOptions,
   schema: string,
@@ -60,12 +70,37 @@ export async function refuseDropOfStrangers(
   event: QueryEvent,
   signal: AbortSignal,
 ): Promise<void> {
-  const { tables, router, foldName } = options;
-  const { names, isComplete } = tables.seenIn(schema);
-  if (!isComplete && router.routeSchema(schema) === schema) return;
-  const own = new Set(names.map((name) => foldName(tableName(router.route(schema, name)))));
+  const own = await writtenTables(options, schema, signal);
   for (const there of dropped)
-    if (!own.has(foldName(tableName(there)))) await refuseIfFilled(options, there, "the task did not write there", event, signal);
+    if (!own.has(options.foldName(tableName(there)))) await refuseIfFilled(options, there, "the task did not write there", event, signal);
+}
+
+/** Throws 36061 if a table that is dropped or emptied had rows before the copy, unless the task file lets the task replace those. */
+export async function refuseLossOfEarlierRows(
+  options: DdlHandlerOptions,
+  names: readonly PlaceName[],
+  event: QueryEvent,
+  signal: AbortSignal,
+): Promise<void> {
+  const { tables, router, shards, onDuplicate } = options;
+  // A shard cannot tell earlier rows from those of other shards, and removes none of a merged table.
+  if (onDuplicate === "replace" || shards !== null) return;
+  for (const { schema, name } of names)
+    if (tables.wasCopiedBefore(schema, name, event.end) && tables.originOf(schema, name).hadRows)
+      await refuseIfFilled(options, router.route(schema, name), "were there before the copy", event, signal);
+}
+
+/** Throws 36061 if the target's schema has a view, routine or event. The task creates none. */
+export async function refuseDropOfPrograms({ target }: DdlHandlerOptions, schema: string, event: QueryEvent, signal: AbortSignal) {
+  for (const kind of ["VIEW", "ROUTINE", "EVENT"]) {
+    const prefix = kind === "VIEW" ? "TABLE" : kind;
+    const sql = `SELECT ${prefix}_NAME FROM information_schema.${kind}S WHERE ${prefix}_SCHEMA = ${textLiteral(schema)} LIMIT 1`;
+    const name = (await rowsIfThere(target, sql, signal))?.[0]?.[0];
+    if (name === undefined) continue;
+    const problem = `it would also drop the ${kind.toLowerCase()} ${quoteTable(schema, textOf(name))}, which the task did not create`;
+    const advice = "drop or move it there and use `resume-task`, or keep the database with `binlog skip`";
+    throw dmErrors.ddlJob([excerpt(event.sql)], new Error(`in the target, ${problem}; ${advice}`));
+  }
 }
 
 async function refuseIfFilled(
@@ -126,7 +161,7 @@ export function isConditional(
   return orReplace || mayHaveFailed || ((ifExists || allowsMissing) && !what.startsWith("create "));
 }
 
-/** Only after a copy does the task know that the source never had these tables. With `shard-mode`, call once no shard is known to be there. */
+/** The source may never have had these tables. With `shard-mode`, call once no shard is known to be there. */
 export async function refuseConditionalChange(
   options: DdlHandlerOptions,
   names: readonly PlaceName[],
@@ -138,8 +173,7 @@ export async function refuseConditionalChange(
     if (tracker.table(schema, name) !== undefined || tables.wasCopiedBefore(schema, name, event.end)) continue;
     const route = router.route(schema, name);
     const there = await tables.presentTargetDefinition(route.schema, route.table, signal).catch(nullWhenClosed);
-    if (there === null || !tables.seenIn(schema).isComplete) continue;
-    await refuseDropOfStrangers(options, schema, [route], event, signal);
+    if (there !== null) await refuseDropOfStrangers(options, schema, [route], event, signal);
   }
 }
 

@@ -8,7 +8,7 @@ import { loadCopyState } from "../../../copy/copy-store.ts";
 import { createCopyUnit } from "../../../copy/copy-unit.ts";
 import { endpointOf } from "../../../endpoint.ts";
 import { expectSources } from "../../../shard/task-locks.ts";
-import { testSubtask } from "../../../testing/subtask.ts";
+import { onDuplicate, testSubtask } from "../../../testing/subtask.ts";
 import type { CopyWatermarks } from "../../tables/tables.ts";
 import { catchUp, copyWith, doubtsOf, prepare, warningsOf } from "../../testing/history.ts";
 import { comparedWarnings, expectEqual, never, start, synced, world } from "../../testing/running-unit.ts";
@@ -362,7 +362,7 @@ test.each([
     mode: "all",
     routes: [{ ...plain, schemaPattern: "d", tablePattern: "s?", targetTable: "s" }],
   });
-  await copyWith(config);
+  await copyWith(onDuplicate(config, "error"));
   await source.sql(sql);
   await using connection = await openConnection(world, endpointOf(config.to), { mode: "bytes" });
   await expect(catchUp(config, world, await loadCopyState(connection, config, "mariadb"))).rejects.toMatchObject({ code });

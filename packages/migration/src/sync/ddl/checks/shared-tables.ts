@@ -27,9 +27,9 @@ import type { Rename } from "../core/rename-evidence.ts";
 import type { PlaceName } from "../core/written-statement.ts";
 import type { DdlHandlerOptions } from "../ddl-options.ts";
 import { passingParts } from "../logged-ddl.ts";
-import { refuseDropOfStrangers } from "./refused-drops.ts";
+import { refuseDropOfPrograms, refuseDropOfStrangers, refuseLossOfEarlierRows, writtenTables } from "./refused-drops.ts";
 
-/** Throws 36140 if the statement would take the rows of another source table with it. */
+/** Throws 36140 if the statement would take the rows of another source table with it, and 36061 for rows of the target's own. */
 export async function refuseSharedRemoval(
   options: DdlHandlerOptions,
   action: string,
@@ -41,6 +41,7 @@ export async function refuseSharedRemoval(
   if (options.shards !== null || (action === "move" && isSwap(options, names))) return;
   const merged = await firstMerged(options, names, event, signal);
   if (merged !== null) throw dmErrors.shardRowsMixed([action, merged.shard, merged.target]);
+  if (action !== "move") await refuseLossOfEarlierRows(options, names, event, signal);
 }
 
 /** Throws 36061 if a table's new name gives its rows other extracted values than they have in the target. */
@@ -95,17 +96,27 @@ export async function refuseSharedAlter(
     definitions.warn(`${merged.target} ${name} ${reason}`, () => dmErrors.shardValues([quoteIdentifier(name), merged.target, reason]));
 }
 
-/** A table that the source creates may have rows in the target already, as after a trial run or a DROP that a filter ignored. */
-export async function warnOfLeftovers(options: DdlHandlerOptions, table: PlaceName, event: QueryEvent, signal: AbortSignal): Promise<void> {
-  const { tables, router, target, definitions } = options;
+/**
+ * A table that the source creates may have rows in the target already, which later changes could overwrite or drop. Throws 36061 for those,
+ * and only warns if the task file allows them or the task has kept them itself, as when a filter ignored a DROP.
+ */
+export async function checkLeftovers(options: DdlHandlerOptions, table: PlaceName, event: QueryEvent, signal: AbortSignal): Promise<void> {
+  const { tables, router, target, definitions, omissions, onDuplicate, isMeantToKeepRows, foldName } = options;
   if (!tables.isWanted(table.schema, table.name)) return;
   const route = router.route(table.schema, table.name);
   if ((await tables.targetDefinition(route.schema, route.table, signal).catch(nullWhenClosed)) === null) return;
   const name = tableName(route);
   await warnOfNewMerge(options, table, route, signal);
   const isFilled = await hasRows(target, bytesOf(name), signal).catch(nullWhenClosed);
-  if (isFilled === true && !(await isMerged(options, table, event, signal)))
-    definitions.warn(`${name} had rows`, () => dmErrors.leftoverRows([name]));
+  if (isFilled !== true || (await isMerged(options, table, event, signal))) return;
+  const isKept =
+    omissions.causesOf(table).length > 0 ||
+    (isMeantToKeepRows(table) && (await writtenTables(options, table.schema, signal)).has(foldName(name)));
+  if (!isKept && onDuplicate === "") {
+    const advice = "rename or empty it there and use `resume-task`, or replicate into it with `binlog skip`";
+    throw dmErrors.ddlJob([excerpt(event.sql)], new Error(`in the target, ${name} has rows that the task did not write there; ${advice}`));
+  }
+  definitions.warn(`${name} had rows`, () => dmErrors.leftoverRows([name]));
 }
 
 /** The prechecks see only the merges that exist at the start. A route that gives one name to a pattern asks for later ones too. */
@@ -236,4 +247,11 @@ export async function refuseSharedSchema(
   }
   const lost = present.filter((there) => isDropped(there.schema) && there.kind === "table");
   await refuseDropOfStrangers(options, schema, lost, event, signal);
+  await refuseLossOfEarlierRows(
+    options,
+    seen.names.map((name) => ({ schema, name })),
+    event,
+    signal,
+  );
+  await refuseDropOfPrograms(options, dropped, event, signal);
 }

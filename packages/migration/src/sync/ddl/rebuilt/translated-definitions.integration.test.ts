@@ -299,7 +299,7 @@ test.each(["UNIQUE ((DATE(a)))", "d DATE AS (DATE(a)), UNIQUE (d)"])("rows that 
 test("a key on a value that all sessions compute alike lets the copy replace rows", () => {
   const create = table("a VARCHAR(9), gone TIMESTAMP, live INT AS (IF(gone IS NULL, 1, NULL)), UNIQUE (live, (LOWER(a)))");
   const [prepared = "", copied = ""] = ["old", "new"].map((value) => `${create}; INSERT t (id, a) VALUES (1, '${value}')`);
-  return check(mysql8, mysql9, { prepared, copied, logged: "DO 0" });
+  return check(mysql8, mysql9, { prepared, duplicates: "replace", copied, logged: "DO 0" });
 });
 
 test("the copy tells members apart that their collation does not", () =>
