@@ -1,4 +1,5 @@
 export { Channel } from "./channel.ts";
+export { type Endpoint, endpointOf, findClientCertificate, readClientCertificate, tiupHome } from "./command-line/client-certificate.ts";
 export {
   CommandLineError,
   type CommandShape,

@@ -86,7 +86,7 @@ read_word() {
   case $command:$words in
     bench:) require_name benchmark "$1" "all $(names_of "$root"/bench/*.ts)" ;;
     dsc:) require_name 'dsc command' "$1" add-node ;;
-    'dsc: add-node') ;;
+    'dsc: add-node' | certs:* | dashboard:) ;;
     package:*) require_name package "$1" "$(names_of "$root"/bin/*.ts)" ;;
     test:*)
       filter=${1#./}

@@ -1,5 +1,7 @@
 /** `./skein` hands over to this launcher. */
 import { benchCommand } from "./bench/bench-command.ts";
+import { certsCommand } from "./certs/certs-command.ts";
+import { dashboardCommand } from "./certs/dashboard-command.ts";
 import { testCommand } from "./check/test-command.ts";
 import { compareCommand } from "./compare/compare-command.ts";
 import { demoCommand } from "./demo/demo-command.ts";
@@ -13,6 +15,8 @@ await runSkein([
   compareCommand(process.env),
   dscCommand(process),
   playgroundCommand,
+  certsCommand,
+  dashboardCommand(process.env),
   testCommand,
   benchCommand,
   packageCommand,

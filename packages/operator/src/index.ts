@@ -1,5 +1,7 @@
+export { openAuthority } from "./commands/certificates.ts";
 export { type HostSession, type HostSessionOptions, thisMachine, withHostSession } from "./commands/host-session.ts";
 export type { Surroundings } from "./commands/run-operator.ts";
+export { showDashboard } from "./dashboard/show-dashboard.ts";
 export { tiupErrors } from "./errors/tiup-errors.ts";
 export { lockFile } from "./home/file-lock.ts";
 export { sha256Of } from "./home/files.ts";
@@ -9,3 +11,4 @@ export { writeInstaller } from "./mirror/installer.ts";
 export { localPlatform } from "./mirror/repository.ts";
 export { type Job, type Plan, type ShellStep, type Stage, shell, type Target } from "./plan/plan.ts";
 export { quote } from "./remote/quote.ts";
+export { hostName } from "./topology/fields.ts";

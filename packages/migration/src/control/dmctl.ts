@@ -6,6 +6,7 @@ import {
   CommandLineError,
   decodePem,
   type FlagValues,
+  findClientCertificate,
   flagList,
   flagText,
   helpText,
@@ -173,7 +174,8 @@ class Runner {
     );
     for (const endpoint of endpoints)
       if (!/:\d+$/.test(endpoint)) throw new ControlError(`specify master addr ${address}: address ${endpoint}: missing port in address`);
-    const tls = await this.#tls({ ca: value("ssl-ca"), cert: value("ssl-cert"), key: value("ssl-key") });
+    const given = await this.#tls({ ca: value("ssl-ca"), cert: value("ssl-cert"), key: value("ssl-key") });
+    const tls = given ?? (await findClientCertificate(this.#world, this.#options.io.env, endpoints)) ?? null;
     return connectMaster(this.#world, { endpoints, tls, timeoutMs });
   }
 

@@ -1,7 +1,7 @@
 /** How a command reaches hosts and members. */
 import { userInfo } from "node:os";
 import { join } from "node:path";
-import { isCodedError, type World } from "@skein/base";
+import { isCodedError, readClientCertificate, type TlsFiles, type World } from "@skein/base";
 import { hostErrors } from "../errors/host-errors.ts";
 import { operationErrors } from "../errors/operation-errors.ts";
 import { createMemberHttp } from "../members/member-http.ts";
@@ -38,18 +38,16 @@ export function createAccess(
       );
       return pool.get({ host: at.manageHost, port: at.sshPort, ...as });
     },
-    http: async ({ folder, meta }, timeoutMs) => {
-      if (!meta.topology.global.enable_tls) return createMemberHttp(world, { timeoutMs });
-      const read = (name: string) =>
-        world.disk.readFile(join(folder, "tls", name)).catch((error: unknown) => {
-          throw operationErrors.readFailed([join(folder, "tls", name)], error);
-        });
-      return createMemberHttp(world, {
-        timeoutMs,
-        tls: { ca: await read("ca.crt"), cert: await read("client.crt"), key: await read("client.pem") },
-      });
-    },
+    http: async (cluster, timeoutMs) => createMemberHttp(world, { timeoutMs, tls: await clientCertificateOf(world, cluster) }),
   };
+}
+
+/** Undefined for a cluster without TLS. */
+export async function clientCertificateOf({ disk }: World, { folder, meta }: Cluster): Promise<TlsFiles | undefined> {
+  if (!meta.topology.global.enable_tls) return undefined;
+  return readClientCertificate(disk, join(folder, "tls")).catch((error: unknown) => {
+    throw operationErrors.readFailed([join(folder, "tls")], error);
+  });
 }
 
 /** With `--ssh-proxy-host`, a World whose connections go through that host. */

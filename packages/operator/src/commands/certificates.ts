@@ -3,7 +3,6 @@ import { createHash, createPrivateKey, generateKeyPair, X509Certificate } from "
 import { join } from "node:path";
 import { promisify } from "node:util";
 import type { World } from "@skein/base";
-import forge from "node-forge";
 import { topologyErrors } from "../errors/topology-errors.ts";
 import type { KeyPair } from "../render/scene.ts";
 
@@ -15,6 +14,7 @@ export interface Authority {
 
 export interface Subject {
   readonly commonName: string;
+  /** None for a client. A server's certificate also gets the names of its loopback address. */
   readonly hosts: readonly string[];
 }
 
@@ -76,6 +76,8 @@ function isIp(host: string): boolean {
 
 /** Without `ca`, a self-signed authority. */
 async function issue(nowMs: number, { commonName, hosts }: Subject, ca?: KeyPair): Promise<KeyPair> {
+  // Loaded on demand, to keep the start of other commands fast.
+  const { default: forge } = await import("node-forge");
   const { pki } = forge;
   const { publicKey, privateKey } = await promisify(generateKeyPair)("rsa", {
     modulusLength: 2048,
@@ -104,7 +106,8 @@ function authorityExtensions(): object[] {
 
 function memberExtensions(hosts: readonly string[]): object[] {
   const [dnsName, ipAddress] = [2, 7];
-  const altNames = [...new Set(hosts)].map((host) => (isIp(host) ? { type: ipAddress, ip: host } : { type: dnsName, value: host }));
+  const names = hosts.length === 0 ? [] : ["localhost", "127.0.0.1", ...hosts];
+  const altNames = [...new Set(names)].map((host) => (isIp(host) ? { type: ipAddress, ip: host } : { type: dnsName, value: host }));
   return [
     { name: "keyUsage", digitalSignature: true, keyEncipherment: true, critical: true },
     { name: "extKeyUsage", serverAuth: true, clientAuth: true },

@@ -3,6 +3,7 @@ import { checkCommand } from "./check/check.ts";
 import { cleanCommand } from "./clean.ts";
 import type { Command } from "./command.ts";
 import { editConfigCommand, showConfigCommand } from "./configuration.ts";
+import { dashboardCommand } from "./dashboard.ts";
 import { deployCommand } from "./deploy.ts";
 import { displayCommand } from "./display/display.ts";
 import { execCommand } from "./exec.ts";
@@ -38,6 +39,7 @@ export const commandList: readonly Command[] = [
   disableCommand,
   listCommand,
   displayCommand,
+  dashboardCommand,
   checkCommand,
   execCommand,
   pushCommand,

@@ -125,7 +125,9 @@ test("certificates are reused until their hosts change, and a damaged authority 
   const first = await authority.provide("pd", subject);
   expect(new X509Certificate(first.cert).checkIssued(new X509Certificate(authority.cert))).toBe(true);
   const trial = await openAuthority(world, folder, { isDryRun: true });
-  expect(new X509Certificate((await trial.provide("pd", { ...subject, hosts: ["moved"] })).cert).subjectAltName).toBe("DNS:moved");
+  expect(new X509Certificate((await trial.provide("pd", { ...subject, hosts: ["moved"] })).cert).subjectAltName).toBe(
+    "DNS:localhost, IP Address:127.0.0.1, DNS:moved",
+  );
   expect(await authority.provide("pd", subject)).toEqual(first);
   rmSync(join(folder, "ca.pem"));
   await expect(openAuthority(world, folder)).rejects.toThrow("code=80107");

@@ -6,7 +6,7 @@ import { type RenderInputs, textOf } from "../render/scene.ts";
 import { hasTlsSettings } from "../render/servers.ts";
 import { instancesOf } from "../topology/instances.ts";
 import type { Instance, Meta, Texts } from "../topology/types.ts";
-import type { AuthorityOptions } from "./certificates.ts";
+import { type AuthorityOptions, openAuthority } from "./certificates.ts";
 
 const fileBytesMax = 32 * 1024 * 1024;
 
@@ -48,8 +48,6 @@ async function provideCertificates(
   instances: readonly Instance[],
   options: AuthorityOptions,
 ): Promise<RenderInputs["certificates"]> {
-  // Loaded on demand, to keep the start of other commands fast.
-  const { openAuthority } = await import("./certificates.ts");
   const authority = await openAuthority(world, join(folder, "tls"), options);
   await authority.provide("client", { commonName: `${name}-client`.slice(-64), hosts: [] });
   const provide = async (instance: Instance) => {
@@ -65,5 +63,5 @@ function namesOf(instance: Instance): string[] {
   const advertised = Object.keys(instance.spec)
     .filter((key) => key.startsWith("advertise_"))
     .flatMap((key) => URL.parse(`http://${textOf(instance, key)?.replace(/^\w+:\/\//, "")}`)?.hostname ?? []);
-  return ["localhost", "127.0.0.1", instance.host, instance.manageHost, ...advertised].map((host) => host.replaceAll(/[[\]]|%.*/g, ""));
+  return [instance.host, instance.manageHost, ...advertised].map((host) => host.replaceAll(/[[\]]|%.*/g, ""));
 }

@@ -1,10 +1,11 @@
 /** From a mirror into the home. */
+
 import { join } from "node:path";
+import { tiupHome } from "@skein/base";
 import { tiupErrors } from "../errors/tiup-errors.ts";
 import { componentFolder, installedVersions, recordedEntry, unpackComponent } from "../home/components.ts";
 import { lockFile } from "../home/file-lock.ts";
 import { exists } from "../home/files.ts";
-import { homeFolder } from "../home/home.ts";
 import { selectVersion } from "../home/version.ts";
 import { localPlatform, openRepository, type Repository } from "../mirror/repository.ts";
 import type { ComponentSpec } from "./core/invocation.ts";
@@ -27,7 +28,7 @@ export async function install(
 ): Promise<Installed & { readonly isNew: boolean }> {
   const { world, env, signal } = session;
   const release = await repository.resolve(spec.name, spec.version, localPlatform);
-  const parent = componentFolder(homeFolder(env), spec.name);
+  const parent = componentFolder(tiupHome(env), spec.name);
   const folder = join(parent, release.version);
   await world.disk.makeFolder(parent, { mode: 0o755 });
   await using lock = await lockFile(world, join(parent, ".lock"), lockWaitSeconds);
@@ -46,7 +47,7 @@ export async function install(
 }
 
 export async function findInstalled(session: Session, { name, version: wanted }: ComponentSpec): Promise<Installed | null> {
-  const home = homeFolder(session.env);
+  const home = tiupHome(session.env);
   const version = selectVersion(await installedVersions(session.world.disk, home, name), wanted);
   if (version === undefined) return null;
   const folder = componentFolder(home, name, version);

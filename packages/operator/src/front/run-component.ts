@@ -1,9 +1,9 @@
 /** Runs a component as a child that shares the terminal. */
 import { constants } from "node:os";
 import { dirname, join, resolve } from "node:path";
-import { causeText, skeinFolder } from "@skein/base";
+import { causeText, skeinFolder, tiupHome } from "@skein/base";
 import { tiupErrors } from "../errors/tiup-errors.ts";
-import { homeFolder, storageFolder } from "../home/home.ts";
+import { storageFolder } from "../home/home.ts";
 import { dataFolder, listProcesses, recordProcess } from "../home/processes.ts";
 import { compareVersions } from "../home/version.ts";
 import { localPlatform } from "../mirror/repository.ts";
@@ -22,7 +22,7 @@ export async function runComponent(session: Session, spec: ComponentSpec, { binp
 }
 
 export function runPlayground(session: Session, { args, tag }: Invocation): Promise<number> {
-  const words = playgroundArgs(args, tag === "" ? null : { tag, folder: join(dataFolder(homeFolder(session.env), tag), "cluster") });
+  const words = playgroundArgs(args, tag === "" ? null : { tag, folder: join(dataFolder(tiupHome(session.env), tag), "cluster") });
   // A `ctl` command must not replace the record of the playground that it controls.
   return runChild(session, { name: "playground", version: "" }, join(skeinFolder(), "bin/skein"), words, words[1] === "ctl" ? "" : tag);
 }
@@ -52,12 +52,12 @@ async function runChild(session: Session, spec: ComponentSpec, program: string, 
   const { world, env } = session;
   session.signal.throwIfAborted();
   const tag = keptTag || Buffer.from(world.random.bytes(4)).toString("hex");
-  const dir = dataFolder(homeFolder(env), tag);
+  const dir = dataFolder(tiupHome(env), tag);
   // With `playground:version`, the recorded process is this one.
-  for (const { name, pid, status } of keptTag === "" ? [] : await listProcesses(world, homeFolder(env)))
+  for (const { name, pid, status } of keptTag === "" ? [] : await listProcesses(world, tiupHome(env)))
     if (name === tag && status === "RUNNING" && pid !== process.pid) throw tiupErrors.instanceRuns([name, pid]);
   const variables = {
-    TIUP_HOME: homeFolder(env),
+    TIUP_HOME: tiupHome(env),
     TIUP_VERSION: tiupVersion,
     TIUP_USER_INPUT_VERSION: spec.version,
     TIUP_COMPONENT_DATA_DIR: storageFolder(env, spec.name),

@@ -10,11 +10,11 @@ import {
   nameOf,
   nearestWord,
   parseLine,
+  tiupHome,
   usageText,
 } from "@skein/base";
 import { tiupErrors } from "../errors/tiup-errors.ts";
 import { appendHistory } from "../home/history.ts";
-import { homeFolder } from "../home/home.ts";
 import { withoutPassword } from "../mirror/core/address.ts";
 import { normalizeAddress } from "../mirror/source.ts";
 import { configuredMirror } from "../mirror/trust.ts";
@@ -93,7 +93,7 @@ export async function runTiup(session: Session, argv: readonly string[]): Promis
   }
   if (word === undefined) return code;
   const entry = { time, command: ["tiup", ...maskSecrets(word, argv)].join(" "), exit_code: code };
-  await appendHistory(world.disk, homeFolder(env), entry).catch((error: unknown) =>
+  await appendHistory(world.disk, tiupHome(env), entry).catch((error: unknown) =>
     note(session, `Warning: cannot write the history: ${causeText(error)}`),
   );
   return code;
@@ -135,7 +135,7 @@ async function runCommand(session: Session, root: Command, argv: readonly string
   const text = (name: string) => flagText(flags, path, name);
   await run({
     ...session,
-    home: homeFolder(session.env),
+    home: tiupHome(session.env),
     args,
     text,
     list: (name) => flagList(flags, name),
@@ -146,7 +146,7 @@ async function runCommand(session: Session, root: Command, argv: readonly string
 async function warnOfOverride(session: Session): Promise<void> {
   const { world, env } = session;
   if (!env.TIUP_MIRRORS) return;
-  const configured = await configuredMirror(world.disk, homeFolder(env));
+  const configured = await configuredMirror(world.disk, tiupHome(env));
   if (configured !== null && configured !== normalizeAddress(env.TIUP_MIRRORS))
     note(session, `Warning: TIUP_MIRRORS overrides the configured mirror ${withoutPassword(configured)}`);
 }

@@ -1,9 +1,9 @@
 /** A mirror as its users see it: everything that comes out is verified against the trusted root. */
 import { join } from "node:path";
-import type { World } from "@skein/base";
+import { tiupHome, type World } from "@skein/base";
 import { tiupErrors } from "../errors/tiup-errors.ts";
 import { checkName, checksumOf, exists, readIfPresent, sha256Of, writeText, writeVerified } from "../home/files.ts";
-import { type Environment, homeFolder } from "../home/home.ts";
+import { type Environment } from "../home/home.ts";
 import { selectVersion } from "../home/version.ts";
 import { withoutPassword } from "./core/address.ts";
 import {
@@ -49,7 +49,7 @@ export interface Repository {
 
 /** The mirror of this home. */
 export async function openRepository(world: World, env: Environment, signal?: AbortSignal): Promise<Repository> {
-  const home = homeFolder(env);
+  const home = tiupHome(env);
   const address = await mirrorAddress(world.disk, env);
   return open({ world, address, seenFolder: manifestFolder(home), signal }, await trustedRoot(world, home, address));
 }

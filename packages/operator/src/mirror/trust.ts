@@ -1,9 +1,9 @@
 /** Which mirror a home uses, and which root manifest it trusts. */
 import { join } from "node:path";
-import { type Disk, parseToml, stringifyToml, type World } from "@skein/base";
+import { type Disk, parseToml, stringifyToml, tiupHome, type World } from "@skein/base";
 import { tiupErrors } from "../errors/tiup-errors.ts";
 import { readIfPresent, writeText } from "../home/files.ts";
-import { type Environment, homeFolder } from "../home/home.ts";
+import { type Environment } from "../home/home.ts";
 import { isRemote, withoutPassword } from "./core/address.ts";
 import { type Manifest, parseEnvelope } from "./core/manifests.ts";
 import { isSignedBy } from "./keys.ts";
@@ -21,7 +21,7 @@ export async function configuredMirror(disk: Disk, home: string): Promise<string
 }
 
 export async function mirrorAddress(disk: Disk, env: Environment): Promise<string> {
-  const address = env.TIUP_MIRRORS ? normalizeAddress(env.TIUP_MIRRORS) : await configuredMirror(disk, homeFolder(env));
+  const address = env.TIUP_MIRRORS ? normalizeAddress(env.TIUP_MIRRORS) : await configuredMirror(disk, tiupHome(env));
   if (address === null) throw tiupErrors.noMirror([]);
   return address;
 }

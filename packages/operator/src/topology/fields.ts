@@ -31,7 +31,10 @@ export interface Section {
 
 export const archAliases: Readonly<Record<string, string>> = { x86_64: "amd64", aarch64: "arm64" };
 
-const hostName = { pattern: /^(\w[\w.-]*|[\da-f]*:[\da-f]*:[\da-f:.]*(%\w+)?)$/i, expected: "a host name or IP address without a port" };
+export const hostName = {
+  pattern: /^(\w[\w.-]*|[\da-f]*:[\da-f]*:[\da-f:.]*(%\w+)?)$/i,
+  expected: "a host name or IP address without a port",
+};
 const account = { pattern: /^[a-z_][\w.-]{0,31}\$?$/i, expected: "an account name: a letter, then up to 31 letters, digits, _ . or -" };
 const memberName = { pattern: /^[^,=]+$/, expected: "a member name: it cannot contain , or =" };
 const packageName = { pattern: /^\w[\w.+-]*$/, expected: "a name made of letters, digits, _ . + and -" };

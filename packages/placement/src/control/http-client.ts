@@ -1,7 +1,7 @@
-/** Sends HTTP/1 requests to the first reachable placement driver. Uses TLS if certificates are given, regardless of the URL scheme. */
-import { request as httpRequest, type RequestOptions } from "node:http";
-import { request as httpsRequest } from "node:https";
-import { decodePem, type World } from "@skein/base";
+/** Sends HTTP/1 requests to the first reachable placement driver. Uses TLS if certificates are given or found, regardless of the URL scheme. */
+import { request as httpRequest } from "node:http";
+import { request as httpsRequest, type RequestOptions } from "node:https";
+import { causeText, decodePem, findClientCertificate, type Terminal, type TlsFiles, type World } from "@skein/base";
 import { NoEndpoint, type PdAnswer } from "./command.ts";
 
 export interface TlsPaths {
@@ -18,7 +18,7 @@ const timeoutMs = 30_000;
 const bodyBytesMax = 512 * 1024 * 1024;
 
 /** `addresses`: a comma list, with or without schemes. */
-export function createHttpClient(world: World, addresses: string, tls: TlsPaths): HttpClient {
+export function createHttpClient(world: World, addresses: string, paths: TlsPaths, env: Terminal["env"]): HttpClient {
   const endpoints = addresses
     .split(",")
     .map((each) =>
@@ -29,31 +29,30 @@ export function createHttpClient(world: World, addresses: string, tls: TlsPaths)
         .replace(/^(?=:)/, "127.0.0.1"),
     )
     .filter((each) => each !== "");
-  const isTls = tls.ca !== "" || tls.cert !== "" || tls.key !== "";
-  let files: Promise<
-    Pick<RequestOptions & { ca?: string; cert?: string; key?: string }, "host"> & { ca?: string; cert?: string; key?: string }
-  > | null = null;
   const read = async (path: string) => decodePem(await world.disk.readFile(path), path);
-  const tlsFiles = async () => ({
-    ...(tls.ca === "" ? {} : { ca: await read(tls.ca) }),
-    ...(tls.cert === "" ? {} : { cert: await read(tls.cert) }),
-    ...(tls.key === "" ? {} : { key: await read(tls.key) }),
-  });
+  const loadTls = async (): Promise<TlsFiles | undefined> => {
+    const given = Object.entries(paths).filter(([, path]) => path !== "");
+    if (given.length === 0) return findClientCertificate(world, env, endpoints);
+    return Object.fromEntries(await Promise.all(given.map(async ([part, path]) => [part, await read(path)])));
+  };
+  let loaded: Promise<TlsFiles | undefined> | undefined;
 
-  async function ask(endpoint: string, method: string, path: string, body: string | undefined, signal: AbortSignal): Promise<PdAnswer> {
-    const url = new URL(`${isTls ? "https" : "http"}://${endpoint}${path}`);
-    files ??= tlsFiles();
-    const secrets = isTls ? await files : {};
+  function ask(url: string, tls: TlsFiles | undefined, method: string, body: string | undefined, signal: AbortSignal): Promise<PdAnswer> {
+    const { serverName, ...secrets } = tls ?? {};
     return new Promise((resolve, reject) => {
-      const send = isTls ? httpsRequest : httpRequest;
+      const send = tls === undefined ? httpRequest : httpsRequest;
       const request = send(
         url,
         {
           method,
-          ...secrets,
+          ...(secrets as RequestOptions),
           agent: false,
           signal,
-          headers: body === undefined ? {} : { "content-type": "application/json", "content-length": Buffer.byteLength(body) },
+          headers: {
+            // Node checks the server's certificate against this name.
+            ...(serverName !== undefined && { host: serverName }),
+            ...(body !== undefined && { "content-type": "application/json", "content-length": Buffer.byteLength(body) }),
+          },
         },
         (response) => {
           const chunks: Buffer[] = [];
@@ -75,13 +74,17 @@ export function createHttpClient(world: World, addresses: string, tls: TlsPaths)
 
   return {
     request: async (method, path, body, signal) => {
+      const tls = await (loaded ??= loadTls()).catch((error: unknown) => {
+        throw new NoEndpoint(`cannot read the certificates: ${causeText(error)}`);
+      });
       let last = "no address was given";
       for (const endpoint of endpoints) {
+        const url = `${tls === undefined ? "http" : "https"}://${endpoint}${path}`;
         try {
-          return await ask(endpoint, method, path, body, signal);
+          return await ask(url, tls, method, body, signal);
         } catch (error) {
           if (signal.aborted) throw error;
-          last = `${method} http${isTls ? "s" : ""}://${endpoint}${path}: ${error instanceof Error ? error.message || (error as { code?: string }).code : String(error)}`;
+          last = `${method} ${url}: ${error instanceof Error ? error.message || (error as { code?: string }).code : String(error)}`;
         }
       }
       throw new NoEndpoint(`after trying all endpoints, no endpoint is available, the last error we met: ${last}`);

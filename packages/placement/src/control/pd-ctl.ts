@@ -162,11 +162,16 @@ function contextOf(
   const flag = (name: string) => flagText(flags, line.path, name);
   let client: HttpClient | undefined;
   const request: CommandContext["request"] = (method, path, body) => {
-    client ??= createHttpClient(world, flag("pd") === "" ? "http://127.0.0.1:2379" : flag("pd"), {
-      ca: flag("cacert") || (io.env["CA_PATH"] ?? ""),
-      cert: flag("cert") || (io.env["CERT_PATH"] ?? ""),
-      key: flag("key") || (io.env["KEY_PATH"] ?? ""),
-    });
+    client ??= createHttpClient(
+      world,
+      flag("pd") === "" ? "http://127.0.0.1:2379" : flag("pd"),
+      {
+        ca: flag("cacert") || (io.env["CA_PATH"] ?? ""),
+        cert: flag("cert") || (io.env["CERT_PATH"] ?? ""),
+        key: flag("key") || (io.env["KEY_PATH"] ?? ""),
+      },
+      io.env,
+    );
     return client.request(method, path.startsWith("/") ? path : `${api}${path}`, body, signal);
   };
   const print = (text: string) => io.stdout(`${text}\n`);
