@@ -1,7 +1,7 @@
 /** One contract for both SSH clients, against a real sshd, and for the local shell. */
 import { randomBytes } from "node:crypto";
-import { mkdtemp, readdir, readFile, writeFile } from "node:fs/promises";
-import { join } from "node:path";
+import { mkdir, mkdtemp, readdir, readFile, writeFile } from "node:fs/promises";
+import { dirname, join } from "node:path";
 import { Secret } from "@skein/base";
 import { afterAll, beforeAll, describe, expect, onTestFinished, test, vi } from "vitest";
 import type { Login } from "../../packages/operator/src/remote/connection.ts";
@@ -19,8 +19,8 @@ beforeAll(async () => {
 });
 afterAll(() => hosts?.[Symbol.asyncDispose]());
 
-function open(client: SshClient, login: Partial<Login> = {}, knownHostsFile?: string): Host {
-  const pool = createHostPool(hosts.world, { client, knownHostsFile, connectTimeoutMs: 60_000, commandTimeoutMs: 120_000, env: {} });
+function open(client: SshClient, login: Partial<Login> = {}, knownHostsFile?: string, HOME = hosts.folder): Host {
+  const pool = createHostPool(hosts.world, { client, knownHostsFile, connectTimeoutMs: 60_000, commandTimeoutMs: 120_000, env: { HOME } });
   onTestFinished(async () => pool[Symbol.asyncDispose]());
   const host = client === "none" ? "127.0.0.1" : address;
   return pool.get({ host, port: 22, user: "root", credential: { kind: "key", file: hosts.keyFile }, ...login });
@@ -114,6 +114,26 @@ describe.each(["builtin", "system"] as const)("%s over SSH", (client) => {
     const host = open(client);
     await failsWith(80208, host.run("kill -9 $(ps -o ppid= $PPID)"));
     expect(await mustRun(host, "echo again")).toBe("again\n");
+  });
+
+  test("the user's known_hosts decides, even where nothing is recorded, and is never written", async () => {
+    const home = await mkdtemp(join(hosts.folder, "home"));
+    const [users, own] = [join(home, ".ssh/known_hosts"), join(home, "own")];
+    const logIn = (file?: string) => mustRun(open(client, withPassword(hosts.password), file, home), "true");
+    await mkdir(dirname(users));
+    await logIn(own);
+    expect(await readdir(dirname(users))).toEqual([]);
+    const right = await readFile(own, "utf8");
+    await hosts.world.processes.run("ssh-keygen", ["-t", "ed25519", "-N", "", "-f", join(home, "other")]);
+    const wrong = `${address} ${await readFile(join(home, "other.pub"), "utf8")}`;
+    await writeFile(users, wrong);
+    await hosts.world.processes.run("ssh-keygen", ["-H", "-f", users]);
+    for (const file of [undefined, own]) await expect(logIn(file)).rejects.toThrow(new RegExp(`code=80203.*-f ${users}`, "s"));
+    await writeFile(users, `@revoked ${right}`);
+    await expect(logIn(own)).rejects.toThrow(/code=80203.*@revoked/s);
+    await writeFile(own, wrong);
+    await writeFile(users, right);
+    await logIn(own);
   });
 
   test("both clients trust the recorded host key, and refuse another until it is removed", async () => {

@@ -66,7 +66,7 @@ export async function withJumpHost(
       askSecret: (prompt) => prompts.askSecret(`Jump host ${host}: ${prompt}`),
     });
     const login = { host, port: flags.number("ssh-proxy-port"), user: flags.text("ssh-proxy-user") || userInfo().username, credential };
-    const knownHosts = openKnownHosts(world, join(storage, "known_jump_hosts"));
+    const knownHosts = openKnownHosts(world, env, join(storage, "known_jump_hosts"));
     const network = await openJumpHost(world, login, { knownHosts, connectTimeoutMs: flags.number("ssh-proxy-timeout") * 1000 });
     return { ...world, network: resources.use(network) };
   } catch (error) {

@@ -24,7 +24,7 @@ export async function connectBuiltin(world: World, login: Login, options: Builti
   const { default: ssh2 } = await import("ssh2");
   const { host, port, credential } = login;
   const authentication = await authenticationOf(world, credential);
-  const serverHostKey = hostKeyAlgorithms(await options.knownHosts.typesOf(login));
+  const serverHostKey = hostKeyAlgorithms((await options.knownHosts.keysOf(login)).map(({ type }) => type));
   const socket = await world.network.connect({ host, port, timeoutMs: options.connectTimeoutMs, signal }).catch((error: unknown) => {
     throw hostErrors.unreachable([labelOf(login)], error);
   });
@@ -75,6 +75,7 @@ export async function connectBuiltin(world: World, login: Login, options: Builti
   };
 }
 
+/** A host has keys of several types, and must be asked for one that is known. */
 function hostKeyAlgorithms(preferredTypes: readonly string[]): ServerHostKeyAlgorithm[] {
   const all = ["ssh-ed25519", "ecdsa-sha2-nistp256", "ecdsa-sha2-nistp384", "ecdsa-sha2-nistp521", "rsa-sha2-512", "rsa-sha2-256"] as const;
   return [...new Set([...all.filter((name) => preferredTypes.includes(name.replace(/^rsa-.*/, "ssh-rsa"))), ...all])];

@@ -13,7 +13,7 @@ export interface HostPoolOptions {
   readonly client: SshClient;
   /** Only the World's network leads to the hosts. */
   readonly hasJumpHost?: boolean;
-  /** Undefined: host keys are neither checked nor recorded. */
+  /** Undefined: the keys of new hosts are not recorded. */
   readonly knownHostsFile: string | undefined;
   readonly connectTimeoutMs: number;
   readonly commandTimeoutMs: number;
@@ -26,7 +26,7 @@ export interface HostPool extends AsyncDisposable {
 }
 
 export function createHostPool(world: World, options: HostPoolOptions): HostPool {
-  const knownHosts = openKnownHosts(world, options.knownHostsFile);
+  const knownHosts = openKnownHosts(world, options.env, options.knownHostsFile);
   const system = options.hasJumpHost ? connectSystemRelayed : connectSystem;
   const connect = { builtin: connectBuiltin, system, none: connectLocal }[options.client];
   const hosts = new Map<string, ShellHost>();

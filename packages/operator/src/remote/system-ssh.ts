@@ -4,9 +4,10 @@ import { pipeline } from "node:stream";
 import { type CodedError, causeText, unlessAborted, type World } from "@skein/base";
 import { hostErrors } from "../errors/host-errors.ts";
 import { type Connection, type Login, labelOf, processOf } from "./connection.ts";
-import { hostKeyChanged, nameOf } from "./known-hosts.ts";
+import { hostKeyChanged, hostKeyRevoked, type KnownHosts, nameOf, userFilesOf } from "./known-hosts.ts";
 
 export interface SystemOptions {
+  readonly knownHosts: KnownHosts;
   readonly knownHostsFile: string | undefined;
   readonly connectTimeoutMs: number;
   /** Settings that override where `ssh` connects to. */
@@ -37,7 +38,18 @@ export async function connectSystem(world: World, login: Login, options: SystemO
   const folder = join(options.env["XDG_RUNTIME_DIR"] || "/tmp", `tiup-ssh-${Buffer.from(world.random.bytes(8)).toString("hex")}`);
   await world.disk.makeFolder(folder);
   if (options.knownHostsFile !== undefined) await world.disk.makeFolder(dirname(options.knownHostsFile));
-  const target = ["-T", "-S", join(folder, "control"), ...argumentsOf(login, options), "--", login.host];
+  // `ssh` records a new key in the first file, and accepts a key from any. So that file is left out if the user's own know the host.
+  const [known] = await options.knownHosts.keysOf(login);
+  const userFiles = userFilesOf(options.env);
+  const ownFile = userFiles.includes(known?.file ?? "") ? undefined : options.knownHostsFile;
+  const target = [
+    "-T",
+    "-S",
+    join(folder, "control"),
+    ...argumentsOf(login, options, [ownFile ?? "/dev/null", ...userFiles]),
+    "--",
+    login.host,
+  ];
   // Detached, so that Ctrl-C reaches only the operator. `cat` ends the login when this process dies.
   const child = world.processes.spawn(program, ["-M", "-o", "ControlPersist=no", ...target, "echo; exec cat"], {
     detached: true,
@@ -55,7 +67,7 @@ export async function connectSystem(world: World, login: Login, options: SystemO
   const ready = new Promise((resolve, reject) => {
     master.stdout.once("data", resolve);
     child.exited.then(
-      () => reject(loginError(login, options, messages.trim())),
+      () => reject(loginError(login, known?.file, messages.trim())),
       (error: unknown) => reject(hostErrors.noSshProgram([program, causeText(error)])),
     );
   });
@@ -79,11 +91,12 @@ export async function connectSystem(world: World, login: Login, options: SystemO
 
 function argumentsOf(
   { port, user, credential }: Login,
-  { knownHostsFile = "/dev/null", connectTimeoutMs, route = [] }: SystemOptions,
+  { connectTimeoutMs, route = [] }: SystemOptions,
+  knownHostsFiles: readonly string[],
 ): string[] {
   const settings = [
     ...route,
-    `UserKnownHostsFile=${JSON.stringify(knownHostsFile.replaceAll("%", "%%"))}`,
+    `UserKnownHostsFile=${knownHostsFiles.map((file) => JSON.stringify(file.replaceAll("%", "%%"))).join(" ")}`,
     "StrictHostKeyChecking=accept-new",
     "HashKnownHosts=no",
     "UpdateHostKeys=no",
@@ -115,8 +128,9 @@ async function environmentOf(world: World, { credential }: Login, folder: string
   return { SSH_ASKPASS: askpass, SSH_ASKPASS_REQUIRE: "force", DISPLAY: "none", TIUP_SSH_SECRET: secret.reveal() };
 }
 
-function loginError(login: Login, { knownHostsFile }: SystemOptions, messages: string): CodedError {
-  if (knownHostsFile !== undefined && messages.includes("HOST IDENTIFICATION HAS CHANGED")) return hostKeyChanged(login, knownHostsFile);
+function loginError(login: Login, file: string | undefined, messages: string): CodedError {
+  if (messages.includes("REVOKED HOST KEY")) return hostKeyRevoked(login);
+  if (file !== undefined && messages.includes("HOST IDENTIFICATION HAS CHANGED")) return hostKeyChanged(login, file);
   if (messages.includes("Permission denied (")) return hostErrors.loginRefused([labelOf(login), login.credential.kind], messages);
   return hostErrors.unreachable([labelOf(login)], messages);
 }
