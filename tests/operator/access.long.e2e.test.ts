@@ -10,7 +10,7 @@ beforeAll(async () => {
   await control.hosts.world.processes.run("ip", ["route", "add", "prohibit", b]);
   await control.hosts.on(b, "rm /usr/bin/sudo");
   await control.write("topology.yaml", {
-    global: { user: "admin", systemd_mode: "user", enable_tls: true },
+    global: { user: "admin", systemd_mode: "user" },
     master_servers: on(b),
     worker_servers: on(b),
   });

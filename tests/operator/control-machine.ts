@@ -29,6 +29,8 @@ export interface ControlMachine extends AsyncDisposable {
   /** Packs a script as the given entry of a patch. Returns the path. */
   patchOf(entry: string, script: string): Promise<string>;
   metaOf(kind: string, cluster: string): Promise<string>;
+  /** The paths of the cluster's CA, client certificate and key. */
+  certificatesOf(kind: string, cluster: string): [string, string, string];
 }
 
 export const [a, b, c, d] = ["203.0.113.101", "203.0.113.102", "203.0.113.103", "203.0.113.104"] as const;
@@ -91,6 +93,10 @@ export async function startControlMachine(hostCount: number): Promise<ControlMac
       return join(folder, "hotfix.tar.gz");
     },
     metaOf: (kind, cluster) => readFile(join(home, "storage", kind, "clusters", cluster, "meta.yaml"), "utf8"),
+    certificatesOf: (kind, cluster) => {
+      const tls = join(home, "storage", kind, "clusters", cluster, "tls");
+      return [join(tls, "ca.crt"), join(tls, "client.crt"), join(tls, "client.pem")];
+    },
     [Symbol.asyncDispose]: () => running.disposeAsync(),
   };
 }

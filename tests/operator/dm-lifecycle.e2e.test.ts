@@ -5,6 +5,7 @@ import { a, b, type ControlMachine, c, on, patiently, startControlMachine } from
 const master = "~tidb/deploy/dm-master-8261";
 const yes = { input: "y\n" };
 let control: ControlMachine;
+let viewerPassword = "";
 beforeAll(async () => {
   control = await startControlMachine(3);
 });
@@ -31,6 +32,7 @@ test("deploy with a password carries out what its dry run printed", async () => 
   const planned = await control.tiup(`${line} --dry-run`, { input: `${hosts.password}\n` });
   expect(await onAll("id tidb || true")).toEqual(["", "", ""]);
   const done = await control.tiup(line, { input: `${hosts.password}\ny\n` });
+  viewerPassword = /It gets '(\w{20})'/.exec(done)?.[1] ?? "not shown";
   expect(done.match(/(?<=^\+ \S+ ).*/gm)).toEqual(planned.match(/(?<=^\d+\. ).*/gm) ?? []);
   expect(
     await hosts.on(
@@ -48,6 +50,17 @@ test("start, display, exec and dmctl", async () => {
     "dm-worker-8262",
   );
   expect(await control.tiup(`dmctl:${control.oldVersion} --master-addr ${a}:8261 list-member`)).toContain(`dm-${b}-8262`);
+});
+
+test("a stranger can neither list the tasks, nor see the graphs, nor silence an alert", async () => {
+  const status = async (...args: string[]) =>
+    (await control.hosts.world.processes.run("curl", ["-so/dev/null", "-w%{http_code}", "--noproxy", "*", ...args])).stdout;
+  const graphs = (password: string) => status(`-uadmin:${password}`, `http://${c}:3000/api/dashboards`);
+  expect([await graphs("admin"), await graphs(viewerPassword)]).toEqual(["401", "200"]);
+  expect([await status(`http://${a}:8261/dashboard/api/v1/tasks`), await status(`http://${c}:9093/api/v2/silences`)]).toEqual([
+    "403",
+    "400",
+  ]);
 });
 
 test("scale-out and scale-in keep Prometheus up to date", async () => {
@@ -97,6 +110,7 @@ test("a patch that crashes reaches one master and is rolled back; a good one sta
 test("the audit log has the deploy, but no file has its password", async () => {
   const id = /^(\S+) .* tiup dm deploy -p .*minimal.yaml$/m.exec(await control.tiup("dm audit"))?.[1];
   expect(await control.tiup(`dm audit ${id}`)).toContain("Deployed cluster");
+  expect(await control.tiup(`dm audit ${id}`)).not.toContain(viewerPassword);
   const found = await control.hosts.world.processes.run("grep", ["-rIlE", `${control.hosts.password}($|[^.-])`, control.home]);
   expect(found).toMatchObject({ code: 1, stdout: "" });
 });

@@ -29,7 +29,7 @@ test("a monitored region store switches TLS on and off, is renamed and cleaned",
       .toEqual(["overwritten-nodes http up", `pd ${scheme} up`, "port_probe http up", `tikv ${scheme} up`]);
   const clusterId = async () => /"id": *(\d+)/.exec(await get(control, `http://${a}:2379/pd/api/v1/cluster`))?.[1];
   await control.write("topology.yaml", {
-    global: { deploy_dir: awkwardDir, resource_control: { memory_limit: "4G" } },
+    global: { trusted_network: true, deploy_dir: awkwardDir, resource_control: { memory_limit: "4G" } },
     server_configs: { pd: { "replication.location-labels": ["rack"] }, tikv: { "server.grpc-compression-type": "gzip" } },
     pd_servers: on(a),
     tikv_servers: [{ host: a, config: { "server.labels": { rack: 7 } } }],
@@ -74,17 +74,27 @@ test("a DM cluster is deployed with TLS and its user's own rules and receivers",
     groups: [{ name: "own", interval: "2s", rules: [{ alert: "Always", expr: "vector(1)" }] }],
   });
   await control.write("topology.yaml", {
-    global: { enable_tls: true },
     master_servers: on(a, b),
     worker_servers: on(b),
     monitoring_servers: [{ host: a, scrape_interval: "5s", rule_dir: join(hosts.folder, "rules") }],
     alertmanager_servers: [
       { host: a, config_file: await control.write("am.yml", { route: { receiver: "night" }, receivers: [{ name: "night" }] }) },
+      ...on(b),
     ],
   });
   await control.tiup(`dm deploy safe ${oldVersion} topology.yaml -y -i ${hosts.keyFile}`);
   await control.tiup("dm start safe");
   expect(await control.statuses("dm", "safe")).toMatchObject({ [`${b}:8262`]: "Free" });
   await expect.poll(() => targets(control), patiently).toEqual(["dm_master https up", "dm_worker https up"]);
-  await expect.poll(() => get(control, `http://${a}:9093/api/v2/alerts?receiver=night`), patiently).toContain('"alertname":"Always"');
+  const amtool = (host: string, line: string) =>
+    hosts.on(
+      host,
+      `cd ~tidb/deploy/alertmanager-9093; bin/alertmanager/amtool --alertmanager.url=https://${host}:9093 --http.config.file=conf/amtool.yml ${line}`,
+    );
+  await expect.poll(() => amtool(a, "alert query --receiver night"), patiently).toContain("Always");
+  await amtool(a, "silence add --comment=gossiped Always");
+  await expect.poll(() => amtool(b, "silence query"), patiently).toContain("gossiped");
+  const [ca] = control.certificatesOf("dm", "safe");
+  const stranger = await hosts.world.processes.run("curl", ["-sS", "--noproxy", "*", "--cacert", ca, `https://${a}:9093/api/v2/silences`]);
+  expect([stranger.stdout, stranger.stderr]).toEqual(["", expect.stringMatching(/certificate|reset/)]);
 });

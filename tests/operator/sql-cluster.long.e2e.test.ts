@@ -25,8 +25,12 @@ async function run(program: string, ...args: string[]): Promise<string> {
 }
 const sql = (host: string, text: string) =>
   run("mariadb", "--no-defaults", `-h${host}`, "-P4000", "-uroot", `--password=${password}`, "-Ne", text, "test");
-const registered = (role: string) =>
-  run("env", "no_proxy=*", "NO_PROXY=*", "etcdctl", `--endpoints=${a}:2379`, "get", "--print-value-only", `/topology/${role}`);
+function registered(role: string): Promise<string> {
+  const [ca, cert, key] = control.certificatesOf("cluster", "db");
+  const access = [`--endpoints=https://${a}:2379`, `--cacert=${ca}`, `--cert=${cert}`, `--key=${key}`];
+  return run("env", "no_proxy=*", "NO_PROXY=*", "etcdctl", ...access, "get", "--print-value-only", `/topology/${role}`);
+}
+const passwordIn = (output: string) => /The new password is: '(\w{20})'/.exec(output)?.[1] ?? "not printed";
 
 test("check uses the SSH agent when there is no key file", async () => {
   const agent = control.hosts.world.processes.spawn("ssh-agent", ["-D", "-a", local("agent")]);
@@ -48,7 +52,7 @@ test("servers that Skein lacks are refused before a host is touched", async () =
 test("--skip-create-user needs the user, and can repeat a deploy whose metadata was lost", async () => {
   const line = `deploy db ${control.oldVersion} topology.yaml -i ${control.hosts.keyFile}`;
   await expect(cluster(`${line} --skip-create-user`)).rejects.toThrow("tidb does not exist");
-  expect(await cluster(line)).toContain("tiup cluster start db --init");
+  expect(await cluster(line)).toContain("tiup cluster start db");
   await rm(join(control.home, "storage/cluster/clusters/db/meta.yaml"));
   await cluster(`${line} --skip-create-user`);
 });
@@ -72,13 +76,15 @@ test("monitoring starts without the placement driver, with a warning", async () 
   });
 });
 
-test("start --init gives root a password once, and stores it nowhere", async () => {
-  const started = await cluster(`start db --init ${viaJumpHost()}`);
+test("the first start gives root a password, later ones only with --init, and it is stored nowhere", async () => {
+  const started = await cluster(`start db ${viaJumpHost()}`);
   expect(started).not.toContain("Error");
-  const printed = /The new password is: '(\w{20})'/.exec(started)?.[1] ?? "not printed";
   expect(await sql(a, "SELECT 1")).toContain("ERROR 1045");
-  password = printed;
+  password = passwordIn(started);
   await expect(cluster("start db --init")).rejects.toThrow("code=80324");
+  expect(await sql(a, "ALTER USER root IDENTIFIED BY ''")).toBe("");
+  expect(await cluster("start db")).not.toContain("password");
+  password = passwordIn(await cluster("start db --init --ssh system"));
   expect(await sql(a, "CREATE TABLE t (id INT PRIMARY KEY, word TEXT); INSERT INTO t VALUES (1, 'a'), (2, 'A'), (3, 'b')")).toBe("");
   expect(await run("grep", "-rIl", password, control.home)).toBe("");
   expect(await inDeploy(`grep -rl ${password} */log || true`)).toBe("");
@@ -136,11 +142,11 @@ test("a host joins with its exporters, leaves without a trace, and can return", 
   await cluster(`scale-in db -N ${b}:2379,${b}:4000`);
   expect(await mentions()).toEqual([false, false]);
   expect(await control.hosts.on(b, "pgrep 'node_exp|blackbox' || true; cat ~tidb/.ssh/authorized_keys")).toBe("");
-  await scaleOut({ tidb_servers: on(b) });
+  await scaleOut({ tidb_servers: [{ host: b, listen_host: b }] });
   expect(await control.hosts.on(b, "systemctl is-enabled tidb-4000; systemctl is-active node_exporter-9100")).toBe("enabled\nactive\n");
 });
 
-test("the data survives an upgrade, a new configuration and the switch to TLS", { timeout: 1_200_000 }, async () => {
+test("the data survives an upgrade, a new configuration and the switch of TLS", { timeout: 1_200_000 }, async () => {
   await cluster(`--ssh=system upgrade db ${control.newVersion} --transfer-timeout 60`);
   await mkdir(local("rules"));
   await control.write("rules/tidb.rules.yml", { groups: [] });
@@ -151,7 +157,7 @@ test("the data survives an upgrade, a new configuration and the switch to TLS", 
   await cluster("reload db -R tidb,prometheus");
   expect(await inDeploy("cat tidb-4000/conf/tidb.toml")).toContain('level = "warn"');
   expect((await prometheusConfig()).match(/\S+\.rules\.yml/g)).toEqual(["tidb.rules.yml"]);
-  expect(await control.attempt("cluster tls db enable -y")).toMatchObject({ code: 0, output: expect.not.stringContaining("Warning") });
+  expect(await control.attempt("cluster tls db disable -y")).toMatchObject({ code: 0, output: expect.not.stringContaining("Warning") });
   expect(await cluster(`start db ${viaJumpHost()}`)).toMatch(/Register monitoring\n.* Done/);
   expect(await sql(b, "SELECT SUM(id) FROM t")).toBe("6");
 });
@@ -159,8 +165,9 @@ test("the data survives an upgrade, a new configuration and the switch to TLS", 
 test("clean deletes the data and the logs, except those of an ignored instance", async () => {
   await cluster(`clean db --data --all --ignore-node ${a}:9090`);
   expect(await inDeploy("find */log -type f")).toBe("prometheus-9090/log/prometheus.log\n");
-  await cluster("start db");
-  password = "";
-  expect(await sql(a, "SELECT * FROM t")).toContain("ERROR 1146");
+  await cluster("start db -R pd,tikv");
+  // This server does not listen on loopback, so root gets its password over the socket.
+  password = passwordIn(await cluster(`start db -N ${b}:4000`));
+  expect(await sql(b, "SELECT * FROM t")).toContain("ERROR 1146");
   await cluster("destroy db");
 });

@@ -1,10 +1,12 @@
 /** Writes keys until its input ends, then reads them all back. A process of its own, so that it can run in the hosts' network. */
 import { strict as assert } from "node:assert";
-import { nodeWorld } from "@skein/base";
+import { findClientCertificate, nodeWorld } from "@skein/base";
 import { createKvClient } from "@skein/kvclient";
 
 const world = nodeWorld();
-await using client = createKvClient(world, { endpoints: process.argv.slice(2) });
+const endpoints = process.argv.slice(2);
+const tls = await findClientCertificate(world, process.env, endpoints);
+await using client = createKvClient(world, { endpoints, ...(tls && { tls }) });
 const keyOf = (count: number) => Buffer.from(`key-${count}`);
 let written = 0;
 let slowestMs = 0;

@@ -14,7 +14,9 @@ test("a region store accepts every write while it is upgraded, scaled out, scale
   await control.tiup("cluster start live");
   await expect.poll(async () => (await pdCtl("region")).match(/"Voter"/g)?.length, patiently).toBeGreaterThanOrEqual(4);
 
-  const client = hosts.world.processes.spawn(process.execPath, [join(import.meta.dirname, "store-client.ts"), `${b}:2379`, `${c}:2379`]);
+  const client = hosts.world.processes.spawn(process.execPath, [join(import.meta.dirname, "store-client.ts"), `${b}:2379`, `${c}:2379`], {
+    env: { TIUP_HOME: control.home },
+  });
   onTestFinished(() => client.kill("SIGKILL"));
   const verdict = text(client.stderr as Readable);
   await Promise.race([once(client.stdout as Readable, "data"), client.exited]);

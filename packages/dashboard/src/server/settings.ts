@@ -27,12 +27,14 @@ export async function readSettings(disk: Disk, file: string, home: string): Prom
     const prometheus = sources.find(({ type }) => type === "prometheus");
     if (prometheus === undefined) throw new Error(`${provisioning} has no Prometheus data source`);
     if ((ini.get("server.protocol") || "http") !== "http") throw new Error("server.protocol must be http; use a proxy for TLS");
-    const login = new Secret(`${ini.get("security.admin_user") || "admin"}:${ini.get("security.admin_password") || "admin"}`);
+    const isAnonymous = /^(true|yes|on|1)$/i.test(ini.get("auth.anonymous.enabled") ?? "");
+    const password = ini.get("security.admin_password");
+    if (!isAnonymous && !password) throw new Error("security.admin_password is empty, and there is no default password");
     return {
       host: ini.get("server.http_addr") || "0.0.0.0",
       port: Number(ini.get("server.http_port") || 3000),
       basePath: (ini.get("server.root_url") ?? "").replaceAll(/^.*?:\/\/[^/]*|\/+$/g, ""),
-      login: /^(true|yes|on|1)$/i.test(ini.get("auth.anonymous.enabled") ?? "") ? null : login,
+      login: isAnonymous ? null : new Secret(`${ini.get("security.admin_user") || "admin"}:${password}`),
       prometheus: new URL(prometheus.url.replace(/\/*$/, "/")),
       dashboardFolders: providers.map(({ options }) => resolve(home, options.path)),
     };

@@ -1,4 +1,4 @@
-import { mkdtemp, rm, writeFile } from "node:fs/promises";
+import { mkdir, mkdtemp, rm, writeFile } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { nodeWorld, Secret } from "@skein/base";
@@ -35,6 +35,16 @@ test("data needs the login, and only two calls reach Prometheus", async () => {
   expect(await get("/graphs/api/v1/query_range?query=up")).toBe("200 /api/v1/query_range?query=up");
   expect(await get("/api/v1/status/config")).toMatch(/^404/);
   expect(await get("/api/v1/alerts")).toMatch(/^502 .*code=80902/);
+});
+
+test.each(["", "[security]\nadmin_password =\n"])("does not start without a password: %j", async (ini) => {
+  const folder = await mkdtemp(join(tmpdir(), "skein-viewer-test-"));
+  onTestFinished(() => rm(folder, { recursive: true }));
+  for (const name of ["datasources", "dashboards"]) await mkdir(join(folder, "conf/provisioning", name), { recursive: true });
+  await writeFile(join(folder, "conf/provisioning/datasources/a.yml"), "datasources: [{type: prometheus, url: 'http://127.0.0.1:1'}]");
+  const read = (text: string) => writeFile(join(folder, "ini"), text).then(() => readSettings(world.disk, join(folder, "ini"), folder));
+  await expect(read(ini)).rejects.toThrow(/code=80901.*admin_password is empty/s);
+  expect((await read("[security]\nadmin_password = own")).login?.reveal()).toBe("admin:own");
 });
 
 test("names a missing settings file", async () => {

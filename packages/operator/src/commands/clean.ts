@@ -1,12 +1,14 @@
 import { operationErrors } from "../errors/operation-errors.ts";
 import { cleanStage } from "../plan/clean.ts";
 import { describeStep } from "../plan/describe.ts";
+import { isStore } from "../plan/roles.ts";
 import { planStop } from "../plan/services.ts";
 import { instancesOf } from "../topology/instances.ts";
 import type { Instance } from "../topology/types.ts";
 import { carryOut } from "./carry-out.ts";
 import type { Command, Context, Flags } from "./command.ts";
 import { surveyHosts } from "./gather.ts";
+import { markRootAsNew } from "./initialize-root.ts";
 import { checkNodes, checkRoles } from "./selection.ts";
 
 export const cleanCommand: Command = {
@@ -47,6 +49,7 @@ async function clean(context: Context): Promise<void> {
   await surveyHosts(context, cluster, instances);
   const success = `Cleaned cluster \`${cluster.name}\` successfully; it stays stopped until \`tiup cluster start ${cluster.name}\``;
   await carryOut(context, cluster, [...planStop(topology, instances), stage], { success });
+  if (parts.data && !instances.some((one) => isStore(one) && isIgnored(one))) await markRootAsNew(context, cluster);
 }
 
 /** `--ignore-node "$UNSET"` must not delete what it was meant to keep. */

@@ -9,6 +9,7 @@ import { chosenClient } from "./access.ts";
 import { carryOutReversibly } from "./carry-out.ts";
 import type { Command, Context } from "./command.ts";
 import { readUserFile } from "./gather.ts";
+import { markRootAsNew } from "./initialize-root.ts";
 import { type InstallOptions, installFlags, noLabelsFlag, prepareInstallation } from "./installation.ts";
 
 export const deployCommand: Command = {
@@ -53,9 +54,9 @@ export async function deploy(context: Context, deployment: Deployment): Promise<
   const draft = { name, folder: context.clusters.folderOf(name), meta: { user: global.user, version, topology } };
   const installation = await prepareInstallation(context, draft, instancesOf(topology), deployment);
   const plan = [...(deployment.firstStages ?? []), ...planDeploy(installation, deployment.extraStages)];
-  const init = topology.servers.some(({ role }) => role === "tidb") ? " --init" : "";
+  await markRootAsNew(context, draft);
   await carryOutReversibly(context, { ...draft, meta: installation.meta }, plan, {
     account,
-    success: `Deployed cluster \`${name}\` successfully; start it with \`tiup ${context.kind} start ${name}${init}\``,
+    success: `Deployed cluster \`${name}\` successfully; start it with \`tiup ${context.kind} start ${name}\``,
   });
 }

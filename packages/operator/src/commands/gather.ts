@@ -6,6 +6,7 @@ import { readText } from "../home/files.ts";
 import { dmApi } from "../members/dm-api.ts";
 import { pdApi } from "../members/pd-api.ts";
 import { apiAddressOf } from "../members/readiness.ts";
+import { generatePassword } from "../members/root-password.ts";
 import { packageName } from "../mirror/core/manifests.ts";
 import { openRepository, type Release } from "../mirror/repository.ts";
 import type { PackagesOf } from "../plan/files.ts";
@@ -14,6 +15,7 @@ import { isCoordinator } from "../plan/roles.ts";
 import { type HostFacts, parseSurvey, surveyScript } from "../plan/survey.ts";
 import { provideClusterKey } from "../remote/credentials.ts";
 import { mustRun } from "../remote/host.ts";
+import { needsPassword } from "../render/grafana.ts";
 import { createRenderer, type Renderer } from "../render/render.ts";
 import { type Cluster, keyFileOf, openClusterStore } from "../run/cluster-store.ts";
 import { reasonOf } from "../run/failure.ts";
@@ -21,7 +23,7 @@ import { instancesOf, versionOf } from "../topology/instances.ts";
 import type { Instance, Meta, Topology } from "../topology/types.ts";
 import { apiTimeoutMs } from "./carry-out.ts";
 import type { Account, Context } from "./command.ts";
-import { loadRenderInputs } from "./render-inputs.ts";
+import { loadRenderInputs, viewerPasswordFileOf } from "./render-inputs.ts";
 
 export interface SurveyedHost extends HostFacts {
   readonly here: Group;
@@ -86,8 +88,19 @@ export async function checkMirror({ world, env, signal }: Context, meta: Meta, i
   return version;
 }
 
-export async function rendererOf({ world, isDryRun }: Context, cluster: Cluster): Promise<Renderer> {
-  return createRenderer({ ...cluster, inputs: await loadRenderInputs(world, cluster, { isDryRun }) });
+/** Generates the certificates and the viewers' password that the cluster lacks. */
+export async function rendererOf({ world, isDryRun, output }: Context, cluster: Cluster): Promise<Renderer> {
+  const { topology } = cluster.meta;
+  const inputs = await loadRenderInputs(world, cluster, { isDryRun });
+  const isNeeded = instancesOf(topology).some((one) => one.role === "grafana" && needsPassword(topology, one));
+  if (!isNeeded || isDryRun || inputs.viewerPassword !== undefined) return createRenderer({ ...cluster, inputs });
+  const [file, password] = [viewerPasswordFileOf(cluster), generatePassword(world.random)];
+  await world.disk.makeFolder(cluster.folder);
+  await world.disk.writeFileAtomic(file, `${password}\n`, { mode: 0o600 });
+  const message = `The topology has no password for grafana, or a well-known one. It gets '${password}', which is kept in ${file}.`;
+  // `print` bypasses the audit log.
+  output.print(output.isJson ? JSON.stringify({ grafana_password: password }) : message);
+  return createRenderer({ ...cluster, inputs: { ...inputs, viewerPassword: password } });
 }
 
 /** The name of the leading dm-master or pd; throws if there is none. */

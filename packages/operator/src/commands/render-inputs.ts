@@ -2,13 +2,16 @@
 import { join } from "node:path";
 import { type Disk, decodeText, type World } from "@skein/base";
 import { topologyErrors } from "../errors/topology-errors.ts";
+import { readIfPresent } from "../home/files.ts";
 import { type RenderInputs, textOf } from "../render/scene.ts";
-import { hasTlsSettings } from "../render/servers.ts";
+import { holdsCertificate } from "../render/servers.ts";
 import { instancesOf } from "../topology/instances.ts";
 import type { Instance, Meta, Texts } from "../topology/types.ts";
 import { type AuthorityOptions, openAuthority } from "./certificates.ts";
 
 const fileBytesMax = 32 * 1024 * 1024;
+
+export const viewerPasswordFileOf = ({ folder }: { readonly folder: string }): string => join(folder, "grafana-password");
 
 /** With TLS enabled, this also issues the certificates that are missing from the cluster's folder. */
 export async function loadRenderInputs(
@@ -29,6 +32,7 @@ export async function loadRenderInputs(
     rules: await load("rule_dir", (path) => readFolder(disk, path, ".rules.yml")),
     dashboards: await load("dashboard_dir", (path) => readFolder(disk, path, ".json")),
     certificates: cluster.meta.topology.global.enable_tls ? await provideCertificates(world, cluster, instances, options) : new Map(),
+    viewerPassword: (await readIfPresent(disk, viewerPasswordFileOf(cluster)))?.trim() || undefined,
   };
 }
 
@@ -55,7 +59,7 @@ async function provideCertificates(
     const pair = await authority.provide(`${role}-${host}-${port}`, { commonName: role, hosts: namesOf(instance) });
     return [id, { ...pair, ca: authority.cert }] as const;
   };
-  return new Map(await Promise.all(instances.filter(({ role }) => hasTlsSettings(role) || role === "prometheus").map(provide)));
+  return new Map(await Promise.all(instances.filter(({ role }) => holdsCertificate(role)).map(provide)));
 }
 
 /** Every name under which the instance is reached. */

@@ -2,10 +2,10 @@ import { operationErrors } from "../errors/operation-errors.ts";
 import { planInstall, planJoin } from "../plan/install.ts";
 import { isMember } from "../plan/roles.ts";
 import { parseScaleOut } from "../topology/parse.ts";
-import type { Topology } from "../topology/types.ts";
 import { carryOutReversibly } from "./carry-out.ts";
 import type { Command } from "./command.ts";
 import { findLeader, readUserFile } from "./gather.ts";
+import { initializeRoot } from "./initialize-root.ts";
 import { installFlags, noLabelsFlag, prepareInstallation } from "./installation.ts";
 
 export const scaleOutCommand: Command = {
@@ -33,15 +33,12 @@ export const scaleOutCommand: Command = {
     const pauses = flags.bool("stage1") && !flags.bool("stage2");
     if (added.some(isMember) && !pauses) await findLeader(context, current);
     const installation = await prepareInstallation(context, { ...current, meta: { ...current.meta, topology: merged } }, added);
-    const hasSql = ({ servers }: Topology) => servers.some(({ role }) => role === "tidb");
-    const bringsSql = hasSql(merged) && !hasSql(current.meta.topology);
-    const advice = `\nIf these are its first SQL servers, root has no password yet: run \`tiup cluster start ${name} --init\``;
     const install = planInstall(installation);
     await carryOutReversibly(context, { ...current, meta: installation.meta }, [...install, ...planJoin(installation)], {
-      success: `Scaled cluster \`${name}\` out successfully${bringsSql ? advice : ""}`,
+      success: `Scaled cluster \`${name}\` out successfully`,
       ...(pauses && { stageCount: install.length }),
     });
-    if (pauses && !context.isDryRun)
-      output.info(`The new instances are installed. Start them with \`tiup cluster scale-out ${name} --stage2\``);
+    if (!pauses) await initializeRoot(context, { ...current, meta: installation.meta }, added);
+    else if (!context.isDryRun) output.info(`The new instances are installed. Start them with \`tiup cluster scale-out ${name} --stage2\``);
   },
 };

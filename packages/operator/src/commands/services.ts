@@ -1,4 +1,5 @@
 /** start, stop, restart, enable and disable. */
+import { operationErrors } from "../errors/operation-errors.ts";
 import { whyNotResponding } from "../members/readiness.ts";
 import type { Plan } from "../plan/plan.ts";
 import { isCoordinator, isMonitor, majorityOf } from "../plan/roles.ts";
@@ -8,7 +9,7 @@ import { instancesOf } from "../topology/instances.ts";
 import type { Instance } from "../topology/types.ts";
 import { apiTimeoutMs, carryOut } from "./carry-out.ts";
 import type { Command, Context } from "./command.ts";
-import { findSqlServer, initializeRoot, withOpenRootAdvice } from "./initialize-root.ts";
+import { initializeRoot, withOpenRootAdvice } from "./initialize-root.ts";
 import { describeSelection, select, selectionFlags } from "./selection.ts";
 
 type Planner = (context: Context, cluster: Cluster, selected: readonly Instance[]) => Plan | Promise<Plan>;
@@ -19,14 +20,16 @@ const plainStart = serviceCommand("start", "Started", "Start a cluster", async (
 
 export const startCommand: Command = {
   ...plainStart,
-  clusterFlags: [{ name: "init", kind: "bool", about: "Give the SQL user root of a new cluster a random password" }],
+  clusterFlags: [{ name: "init", kind: "bool", about: "Give the SQL user root a random password if it has none, as a first start does" }],
   run: async (context) => {
-    if (!context.flags.bool("init")) return plainStart.run?.(context);
-    const sqlServer = await findSqlServer(context);
+    const cluster = await context.cluster();
+    const selected = select(context.flags, cluster.meta.topology);
+    if (context.flags.bool("init") && !selected.some(({ role }) => role === "tidb"))
+      throw operationErrors.usage(["--init sets the SQL password of root, but no tidb server would be started"]);
     await plainStart.run?.(context).catch((error: unknown) => {
-      throw withOpenRootAdvice(error);
+      throw context.flags.bool("init") ? withOpenRootAdvice(error) : error;
     });
-    await initializeRoot(context, sqlServer);
+    await initializeRoot(context, cluster, selected);
   },
 };
 

@@ -96,13 +96,13 @@ export const operationErrors = {
   unexpected: error(80323, () => "the command failed", "Run `audit` to see how far it got."),
   rootHasPassword: error(
     80324,
-    () => "the cluster is started, but --init changed nothing: root already has a password, or may not log in from here",
-    "--init is for a cluster's first start. To change the password, log in and run ALTER USER.",
+    () => "the cluster is started, but --init changed nothing: root already has a password",
+    "The cluster's first start has shown it. To change the password, log in and run ALTER USER.",
   ),
   rootLoginFailed: error(
     80325,
     (instance: string) => `the cluster is started, but root's password is not set: cannot log in to tidb ${instance}`,
-    "Check that this machine can reach that port and repeat `start --init`, or log in yourself and run ALTER USER.",
+    "Check the server with `display` and repeat `start --init`, or log in on its host and run ALTER USER.",
   ),
   rootPasswordUnconfirmed: error(
     80326,

@@ -1,9 +1,14 @@
 /** The process of `tiup`: streams, signals and the exit code. */
 import { nodeWorld } from "@skein/base";
+import { maskSecrets } from "./core/invocation.ts";
 import { runTiup } from "./run-tiup.ts";
 
 export async function runTiupProcess(): Promise<void> {
   const { env, stdin, stdout, stderr } = process;
+  const argv = process.argv.slice(2);
+  const masked = maskSecrets(argv.find((word) => !word.startsWith("-")) ?? "", argv);
+  // This replaces the arguments in the process list, where every user of the machine could read a password.
+  if (masked.some((word, at) => word !== argv[at])) process.title = ["tiup", ...masked].join(" ");
   const stop = new AbortController();
   let childPid: number | null = null;
   for (const name of ["SIGINT", "SIGTERM", "SIGHUP", "SIGQUIT"] as const)
@@ -27,9 +32,6 @@ export async function runTiupProcess(): Promise<void> {
       },
     };
   };
-  const code = await runTiup(
-    { world: nodeWorld(), env, stdin, stdout, stderr, signal: stop.signal, forwardSignals },
-    process.argv.slice(2),
-  );
+  const code = await runTiup({ world: nodeWorld(), env, stdin, stdout, stderr, signal: stop.signal, forwardSignals }, argv);
   if (code !== 0) process.exitCode = code;
 }

@@ -11,7 +11,7 @@ export interface MemberRequest {
   readonly grpcMessage?: Uint8Array;
   /** The text of a failure that means the work is already done. */
   readonly tolerate?: RegExp;
-  /** Monitoring servers speak plain HTTP even in a cluster with TLS. */
+  /** Monitoring servers are asked in plain HTTP even in a cluster with TLS. */
   readonly plain?: boolean;
 }
 

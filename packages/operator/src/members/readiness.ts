@@ -15,7 +15,8 @@ const probes: Partial<Record<Role, MemberRequest>> = {
   drainer: { path: "/status" },
   cdc: { path: "/status" },
   prometheus: { path: "/-/ready", plain: true },
-  alertmanager: { path: "/-/ready", plain: true },
+  // It is ready once it listens. Plain HTTP gets an answer from one that has not been restarted with TLS yet, too.
+  alertmanager: { path: "/-/ready", plain: true, tolerate: /HTTP request to an HTTPS server/ },
   grafana: { path: "/login", plain: true },
   node_exporter: { path: "/", plain: true },
   blackbox_exporter: { path: "/", plain: true },

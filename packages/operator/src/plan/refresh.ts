@@ -3,7 +3,7 @@ import type { Renderer } from "../render/render.ts";
 import { scriptPathOf } from "../render/unit.ts";
 import { instancesOf } from "../topology/instances.ts";
 import type { Instance, Topology } from "../topology/types.ts";
-import { writeFiles } from "./files.ts";
+import { checkConfig, writeFiles } from "./files.ts";
 import { jobOn, jobsByHost, type Stage, shell } from "./plan.ts";
 import { planRegistration } from "./registration.ts";
 import { isCoordinator, isMonitor } from "./roles.ts";
@@ -24,6 +24,8 @@ export function planRefresh(topology: Topology, renderer: Renderer, changed: rea
     const unit = quote(one.unit);
     const reload = `if ${ownsUnit(systemd, one)} && ${systemd.query} -q is-active ${unit}; then ${systemd.control} reload ${unit}; fi`;
     if (one.role === "prometheus") return jobOn(one, [shell(`reload ${unit} if running`, reload)]);
+    // It reads its peers and certificates only when it starts, and must match what Prometheus now expects of it.
+    if (one.role === "alertmanager") return jobOn(one, [...checkConfig(one), controlUnits(systemd, "try-restart", [one])]);
     return one.role === "grafana" && hasNewDatasource ? jobOn(one, [controlUnits(systemd, "try-restart", [one])]) : [];
   });
   // A server's addresses are all in its run script. Settings that no reload has tried could keep every server from starting again.

@@ -1,6 +1,6 @@
 import { quote } from "../remote/quote.ts";
 import type { Renderer } from "../render/render.ts";
-import { hasTlsSettings, tlsSettings } from "../render/servers.ts";
+import { hasTlsSettings, holdsCertificate, tlsSettings } from "../render/servers.ts";
 import { instancesOf } from "../topology/instances.ts";
 import type { Meta, Topology } from "../topology/types.ts";
 import { jobsByHost, type Stage, shell } from "./plan.ts";
@@ -21,7 +21,7 @@ export function withTls(topology: Topology, isEnabled: boolean): Topology {
 /** Members with and without TLS cannot talk to each other, so all of them stop first. `meta` has the new setting. */
 export function planTlsSwitch(meta: Meta, renderer: Renderer): Stage[] {
   const { topology } = meta;
-  const affected = instancesOf(topology).filter(({ role }) => hasTlsSettings(role) || role === "prometheus");
+  const affected = instancesOf(topology).filter(({ role }) => holdsCertificate(role));
   const stages = [
     ...planStop(topology, affected),
     writeFilesStage(topology, renderer, affected),

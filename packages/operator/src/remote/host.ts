@@ -1,4 +1,5 @@
 import { hostErrors } from "../errors/host-errors.ts";
+import type { Streams } from "./exchange.ts";
 
 /** A machine, as one user sees it. Connects on first use, and again after a lost connection. */
 export interface Host {
@@ -19,6 +20,8 @@ export interface RunOptions {
   readonly signal?: AbortSignal | undefined;
   /** The script is terminated when the caller aborts or dies. By default it may finish, within its time limit. */
   readonly endsWithCaller?: boolean;
+  /** The script's standard input and output, which is then not part of the result. */
+  readonly streams?: Pick<Streams, "input" | "output">;
 }
 
 export interface TransferOptions extends RunOptions {

@@ -36,7 +36,7 @@ export class ShellHost implements Host, AsyncDisposable {
     const { sudo, endsWithCaller = false } = options;
     return await this.#execute(
       endsWithCaller ? untilInputCloses(script) : script,
-      { sudo, limitS, keepsInputOpen: endsWithCaller },
+      { sudo, limitS, keepsInputOpen: endsWithCaller, ...options.streams },
       deadline.signal,
     );
   }

@@ -1,9 +1,12 @@
 import { isRecord } from "@skein/base";
 import { quote } from "../remote/quote.ts";
 import { formatYaml } from "../topology/meta.ts";
-import type { Instance, Table } from "../topology/types.ts";
+import type { Instance, Table, Topology } from "../topology/types.ts";
 import { copyPackaged, namedFiles } from "./packaged.ts";
 import { flags, generatedNotice, type Launch, type Scene, textOf } from "./scene.ts";
+
+/** Grafana's default, and the examples of earlier manuals. */
+const publicPasswords = ["", "admin", "change-me", "choose-one"];
 
 export function launchGrafana(scene: Scene, instance: Instance): Launch {
   const { name } = scene;
@@ -12,10 +15,13 @@ export function launchGrafana(scene: Scene, instance: Instance): Launch {
   const [prometheus] = scene.all("prometheus");
   const datasources = prometheus ? [{ name, type: "prometheus", access: "proxy", url: `http://${prometheus.id}` }] : [];
   const providers = [{ name, folder: name, type: "file", options: { path: `${deployDir}/dashboards` } }];
+  const { viewerPassword } = scene.inputs;
+  const isGenerated = viewerPassword !== undefined && needsPassword(scene.topology, instance);
+  const settings = { ...settingsOf(scene.topology, instance), ...(isGenerated && { "security.admin_password": viewerPassword }) };
   return {
     args: flags({ homepath: `${deployDir}/bin`, config: `${deployDir}/conf/grafana.ini` }),
     files: {
-      "conf/grafana.ini": generatedNotice + formatIni(settingsOf(scene, instance)),
+      "conf/grafana.ini": generatedNotice + formatIni(settings),
       "provisioning/datasources/datasource.yml": generatedNotice + formatYaml({ apiVersion: 1, datasources }),
       "provisioning/dashboards/dashboard.yml": generatedNotice + formatYaml({ apiVersion: 1, providers }),
       ...namedFiles(name, own ?? {}, "dashboards"),
@@ -23,6 +29,12 @@ export function launchGrafana(scene: Scene, instance: Instance): Launch {
     prepare: own === undefined ? copyPackaged(name, packagedDashboards(scene), "dashboards") : removePackagedExcept(Object.keys(own)),
     writesOwnLog: true,
   };
+}
+
+/** The topology gives this viewer no password of its own. */
+export function needsPassword(topology: Topology, instance: Instance): boolean {
+  const password = settingsOf(topology, instance)["security.admin_password"];
+  return typeof password !== "string" || publicPasswords.includes(password.trim());
 }
 
 function packagedDashboards({ topology }: Scene): string[] {
@@ -39,7 +51,7 @@ function removePackagedExcept(kept: readonly string[]): string[] {
 }
 
 /** By `section.key`. */
-function settingsOf({ topology }: Scene, { spec, deployDir, logDir, host, port }: Instance): Table {
+function settingsOf(topology: Topology, { spec, deployDir, logDir, host, port }: Instance): Table {
   return {
     "paths.data": `${deployDir}/data`,
     "paths.logs": logDir,

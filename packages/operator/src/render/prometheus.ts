@@ -3,7 +3,7 @@ import { addressOf } from "../topology/instances.ts";
 import { formatYaml } from "../topology/meta.ts";
 import type { Instance, Role, Table } from "../topology/types.ts";
 import { copyPackaged, namedFiles } from "./packaged.ts";
-import { flags, generatedNotice, type Launch, listenAddress, type Scene, textOf, tlsPathsOf } from "./scene.ts";
+import { clientTlsOf, flags, generatedNotice, type Launch, listenAddress, type Scene, textOf } from "./scene.ts";
 
 interface Monitoring {
   readonly role: Role;
@@ -41,7 +41,7 @@ export function launchPrometheus(scene: Scene, instance: Instance): Launch {
       external_labels: { cluster: scene.name, monitor: "prometheus" },
     },
     rule_files: ownRules === undefined ? rulePatternsOf(present) : Object.keys(ownRules),
-    alerting: { alertmanagers: [{ static_configs: [{ targets: alertmanagersOf(scene, instance) }] }] },
+    alerting: { alertmanagers: alertmanagersOf(scene, instance) },
     scrape_configs: jobs.map((job) => extended(job, (instance.spec.additional_scrape_conf ?? {}) as Table)),
     ...(instance.spec.remote_config as Table | undefined),
   };
@@ -66,18 +66,22 @@ export function launchPrometheus(scene: Scene, instance: Instance): Launch {
 
 const rulePatternsOf = (list: readonly Monitoring[]) => list.flatMap(({ rules }) => (rules === undefined ? [] : [`${rules}*.rules.yml`]));
 
-function alertmanagersOf(scene: Scene, { spec }: Instance): string[] {
-  const external = (spec.external_alertmanagers ?? []) as { host: string; web_port: number }[];
-  return [...scene.all("alertmanager").map(({ id }) => id), ...external.map(({ host, web_port }) => addressOf(host, web_port))];
+function alertmanagersOf(scene: Scene, prometheus: Instance): Table[] {
+  const external = (prometheus.spec.external_alertmanagers ?? []) as { host: string; web_port: number }[];
+  const group = (targets: string[], tls: Table = {}) => (targets.length === 0 ? [] : [{ ...tls, static_configs: [{ targets }] }]);
+  const own = scene.all("alertmanager").map(({ id }) => id);
+  return [...group(own, tlsOf(scene, prometheus)), ...group(external.map(({ host, web_port }) => addressOf(host, web_port)))];
+}
+
+function tlsOf({ topology }: Scene, prometheus: Instance): Table {
+  return topology.global.enable_tls ? { scheme: "https", tls_config: clientTlsOf(prometheus) } : {};
 }
 
 function scrapeJob(scene: Scene, prometheus: Instance, { role, job, path }: Monitoring): Table[] {
   if (job === undefined) return [];
   const portsOf = ({ statusPort, spec }: Instance) => (role === "tiflash" ? [spec.metrics_port as number, statusPort] : [statusPort]);
   const targets = scene.all(role).flatMap((each) => portsOf(each).map((port) => addressOf(each.host, port)));
-  const { ca, cert, key } = tlsPathsOf(prometheus);
-  const usesTls = scene.topology.global.enable_tls && role !== "node_exporter";
-  const tls = usesTls ? { scheme: "https", tls_config: { ca_file: ca, cert_file: cert, key_file: key } } : {};
+  const tls = role === "node_exporter" ? {} : tlsOf(scene, prometheus);
   return [{ job_name: job, honor_labels: true, metrics_path: path, ...tls, static_configs: [{ targets }] }];
 }
 

@@ -101,6 +101,33 @@ test("Prometheus scrapes the cluster's members and gets only their rules", () =>
   });
 });
 
+test("Alertmanager takes calls and gossip only with a certificate, or only on loopback", () => {
+  const layoutOn = (host: string) => ({ master_servers: [{ host }], monitoring_servers: [{ host }], alertmanager_servers: [{ host }] });
+  const { run } = deploy("dm", layoutOn("a"));
+  const { args, read } = run("alertmanager");
+  for (const flag of ["--web.config.file=", "--cluster.tls-config="])
+    expect(read(args.find((arg) => arg.startsWith(flag))?.slice(flag.length) ?? "")).toContain("RequireAndVerifyClientCert");
+  expect(parseYaml(run("prometheus").read("conf/prometheus.yml"), "")).toMatchObject({
+    alerting: { alertmanagers: [{ scheme: "https" }] },
+  });
+  expect(deploy("dm", layoutOn("127.0.0.1"), { enable_tls: false }).run("alertmanager").args).toContain(
+    "--web.listen-address=127.0.0.1:9093",
+  );
+});
+
+test.each([
+  [{}, "generated"],
+  [{ password: null }, "generated"],
+  [{ password: "admin" }, "generated"],
+  [{ password: "own", config: { "security.admin_password": "" } }, "generated"],
+  [{ password: "own" }, "own"],
+  [{ config: { security: { admin_password: 1234 } } }, "1234"],
+])("a viewer with %j gets the password %s", (spec, password) => {
+  const file = { master_servers: hostA, monitoring_servers: hostA, grafana_servers: [{ host: "a", ...spec }] };
+  const { read } = deploy("dm", file, {}, { ...noInputs, viewerPassword: "generated" }).run("grafana");
+  expect(read("conf/grafana.ini")).toContain(`admin_password = ${password}\n`);
+});
+
 test.each([
   ["dm", undefined, "DM-Monitor.json"],
   ["cluster", undefined, "pd.json"],

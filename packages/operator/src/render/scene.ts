@@ -25,6 +25,8 @@ export interface RenderInputs {
   readonly dashboards: ReadonlyMap<string, Texts>;
   /** By instance id. */
   readonly certificates: ReadonlyMap<string, KeyPair & { readonly ca: string }>;
+  /** For viewers that have none in the topology. */
+  readonly viewerPassword?: string | undefined;
 }
 
 export interface Scene {
@@ -50,7 +52,7 @@ export interface Launch {
 
 export const generatedNotice = "# Written by tiup, which overwrites changes. Use edit-config and reload instead.\n";
 
-export function listenHost({ topology }: Scene, { spec, host }: Instance): string {
+export function listenHost({ topology }: Pick<Scene, "topology">, { spec, host }: Instance): string {
   return spec.listen_host ?? topology.global.listen_host ?? (host.includes(":") ? "::" : "0.0.0.0");
 }
 
@@ -68,6 +70,12 @@ export function peerUrlOf(topology: Topology, instance: Instance): string {
 
 export function tlsPathsOf({ deployDir, role }: Instance): KeyPair & { readonly ca: string } {
   return { ca: `${deployDir}/tls/ca.crt`, cert: `${deployDir}/tls/${role}.crt`, key: `${deployDir}/tls/${role}.pem` };
+}
+
+/** The instance's certificates, as Prometheus and Alertmanager name them. */
+export function clientTlsOf(instance: Instance) {
+  const { ca, cert, key } = tlsPathsOf(instance);
+  return { ca_file: ca, cert_file: cert, key_file: key };
 }
 
 export function textOf({ spec }: Instance, key: string): string | undefined {

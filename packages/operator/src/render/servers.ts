@@ -4,7 +4,7 @@ import { quote } from "../remote/quote.ts";
 import { sections } from "../topology/fields.ts";
 import { addressOf } from "../topology/instances.ts";
 import { mergeSettings } from "../topology/settings.ts";
-import type { Instance, Role } from "../topology/types.ts";
+import type { Instance, Role, Table, Topology } from "../topology/types.ts";
 import {
   flags,
   generatedNotice,
@@ -38,6 +38,8 @@ const trustSettings: Partial<Record<Role, string>> = {
 export function hasTlsSettings(role: Role): role is keyof typeof tlsSettings {
   return Object.hasOwn(tlsSettings, role);
 }
+
+export const holdsCertificate = (role: Role): boolean => hasTlsSettings(role) || role === "prometheus" || role === "alertmanager";
 
 export function launchMaster(scene: Scene, instance: Instance): Launch {
   const args = flags({
@@ -91,7 +93,16 @@ export function launchTidb(scene: Scene, instance: Instance): Launch {
     path: addressesOf(scene, "pd"),
     "log-slow-query": `${instance.logDir}/tidb_slow_query.log`,
   });
-  return server(scene, instance, ["-P", String(instance.port), ...args]);
+  const socket = socketOf(scene.topology, instance);
+  return server(scene, instance, ["-P", String(instance.port), ...args], socket === undefined ? {} : { socket });
+}
+
+/** A new cluster's root logs in only over loopback or a socket, so a SQL server that listens on one network address needs the socket. */
+export function socketOf(topology: Topology, instance: Instance): string | undefined {
+  const chosen = mergeSettings(topology.server_configs.tidb, instance.spec.config).socket;
+  if (typeof chosen === "string" && chosen !== "") return chosen.replace("{Port}", String(instance.port));
+  // Relative to the deploy directory, because the path of a socket is limited to about 100 bytes.
+  return ["0.0.0.0", "::", "127.0.0.1", "::1"].includes(listenHost({ topology }, instance)) ? undefined : "tidb.sock";
 }
 
 function addressesOf(scene: Scene, role: Role): string {
@@ -117,14 +128,14 @@ function member(scene: Scene, instance: Instance, args: readonly string[], joinA
   return { ...server(scene, instance, [...args, ...membership]), prepare };
 }
 
-function server({ topology }: Scene, instance: Instance, args: readonly string[]): Launch {
+function server({ topology }: Scene, instance: Instance, args: readonly string[], own: Table = {}): Launch {
   const role = instance.role as keyof typeof tlsSettings;
   const [ca, cert, key] = tlsSettings[role];
   const paths = tlsPathsOf(instance);
   const tls = topology.global.enable_tls ? { [ca]: paths.ca, [cert]: paths.cert, [key]: paths.key } : {};
   const trustKey = topology.global.trusted_network ? trustSettings[role] : undefined;
   const trust = trustKey === undefined ? {} : { [trustKey]: true };
-  const settings = mergeSettings(topology.server_configs[sections[role].component], instance.spec.config, tls, trust);
+  const settings = mergeSettings(topology.server_configs[sections[role].component], instance.spec.config, own, tls, trust);
   const config = `conf/${role}.toml`;
   return {
     args: [...args, ...flags({ config, "log-file": `${instance.logDir}/${role}.log` })],

@@ -226,7 +226,7 @@ export const sections: Readonly<Record<ServerRole, Section>> = {
   grafana: section("grafana_servers", "grafana", {
     port: listener(3000),
     username: editable(withDefault("admin", text("Administrator's name"))),
-    password: editable(withDefault("admin", text("Administrator's password"))),
+    password: editable(text("Administrator's password; generated if unset")),
     dashboard_dir: editable(text("Local directory whose `*.json` replace the packaged dashboards", localPath)),
     anonymous_enable: editable(flag("Allow viewing without a login")),
     org_name: editable(text("Organization of anonymous users")),
