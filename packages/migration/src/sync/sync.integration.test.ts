@@ -174,6 +174,7 @@ describe.each([
   test.each(seeds({ fixed: 1, fresh: 0.2 }))("a random workload with kills and a large transaction converges, seed %i", async (seed) => {
     const config = testSubtask(source, target, { name: `storm${seed}`, sourceId: "src-2", serverId: 4343 });
     const workload = new RandomWorkload(seededRandom(seed), "w");
+    await target.sql("DROP DATABASE IF EXISTS w");
     let running = start(config);
     try {
       await synced(running, config);

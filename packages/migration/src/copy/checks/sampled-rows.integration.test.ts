@@ -7,7 +7,7 @@ import type { SubtaskConfig } from "../../config/subtask-config.ts";
 import { endpointOf } from "../../endpoint.ts";
 import { comparingRows, copyWith } from "../../sync/testing/history.ts";
 import { comparedWarnings, start, synced } from "../../sync/testing/running-unit.ts";
-import { testSubtask } from "../../testing/subtask.ts";
+import { onDuplicate, testSubtask } from "../../testing/subtask.ts";
 import { loadCopyState } from "../copy-store.ts";
 import { createCopyUnit } from "../copy-unit.ts";
 import { createDumpUnit } from "../dump/dump-unit.ts";
@@ -76,7 +76,8 @@ test("a load compares generated columns with the source", async () => {
 /** The warnings about rows once replication has compared its tables. The source runs `between` after the copy, and `meanwhile` until then. */
 async function findingsOfAll(between = "DO 0", meanwhile?: string, change: Partial<SubtaskConfig> = {}): Promise<string[]> {
   const config = comparingRows(testSubtask(source, target, { mode: "all", meta: null, ...change }));
-  await copyWith(config);
+  // A second call meets the marker table that the first has replicated.
+  await copyWith(onDuplicate(config, "replace"));
   await source.sql(between);
   await using reader = await openConnection(world, endpointOf(config.to), { mode: "bytes" });
   const running = start(config, "w", world, await loadCopyState(reader, config, "mysql"));
@@ -176,7 +177,7 @@ test.each([
 
 test("values of every type and rows that were there before are no difference", async () => {
   await fill(`${everyType} CREATE TABLE t SELECT 1 a`, "CREATE TABLE t SELECT 1 a UNION SELECT 2");
-  expect(await findings()).toEqual([]);
+  expect(await findings(onDuplicate(comparingRows(testSubtask(source, target, { mode: "full" })), "replace"))).toEqual([]);
 });
 
 test("a change of the source after the snapshot is no difference", async () => {

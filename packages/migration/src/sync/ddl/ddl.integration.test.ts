@@ -1,7 +1,7 @@
 import { Secret } from "@skein/base";
 import { currentPosition, openConnection } from "@skein/mysql";
 import { type DatabaseServer, startMariadb, startMysql } from "@skein/servers";
-import { afterAll, beforeAll, describe, expect, test } from "vitest";
+import { afterAll, beforeAll, beforeEach, describe, expect, test } from "vitest";
 import { emptyTableFilter } from "../../config/subtask-config.ts";
 import { endpointOf } from "../../endpoint.ts";
 import { testSubtask } from "../../testing/subtask.ts";
@@ -147,6 +147,9 @@ describe.each([
     await source[Symbol.asyncDispose]();
     await target[Symbol.asyncDispose]();
   });
+
+  // A task does not drop the tables that the task of an earlier test has filled.
+  beforeEach(async () => void (await target.sql("DROP DATABASE IF EXISTS s")));
 
   test.each(cases)("%s", async (_name, rows, sql) => {
     const config = testSubtask(source, target, { name: "written" });

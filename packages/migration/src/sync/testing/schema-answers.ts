@@ -30,6 +30,7 @@ const answers: readonly (readonly [RegExp, (server: SchemaServer, subject: strin
     (server) => names(server).map((name) => [...name, "BASE TABLE", "InnoDB", "0", "0", "0"]),
   ],
   [/REFERENTIAL_CONSTRAINTS\b/, () => []],
+  [/information_schema.(?:VIEW|ROUTINE|EVENT)S\b|_copy_plan\b/, () => []],
   [/USER_PRIVILEGES\b/, () => [["0"]]],
   [/^SELECT MAX\(ENGINE\)/, () => [["InnoDB", "InnoDB"]]],
   [/^SELECT MAX\(LOCATE/, () => [["0", "0"]]],
