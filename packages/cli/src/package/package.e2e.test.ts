@@ -1,10 +1,12 @@
+import { once } from "node:events";
 import { mkdtemp, readdir, readFile, rm, writeFile } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
+import type { Readable } from "node:stream";
 import { builtFrom, type Child, freePort, nodeWorld } from "@skein/base";
 import { checkoutFolder, openSql } from "@skein/servers";
 import { isLong } from "@skein/sim";
-import { afterAll, beforeAll, describe, expect, test } from "vitest";
+import { afterAll, beforeAll, describe, expect, onTestFinished, test } from "vitest";
 import { makeBundles } from "./bundles.ts";
 import { programs } from "./programs.ts";
 
@@ -159,6 +161,19 @@ test("the archive serves the dashboard", async () => {
   const page = `http://${(await regionStore()).replace("http://", "")}/dashboard`;
   expect(await (await fetch(page)).text()).toContain('data-part="regions"');
   expect(await (await fetch(`${page}/main.js`)).text()).toContain("Plan a recovery");
+});
+
+test("the archive makes certificates, and opens a dashboard through its proxy", async () => {
+  expect(await run(...onHost("skein/skein", ["certs", "--dir", join(host, "certs"), "db1"]))).toContain("server-db1.crt");
+  const proxy = world.processes.spawn(...onHost("skein/skein", ["dashboard", await regionStore()]));
+  onTestFinished(() => proxy.kill("SIGKILL"));
+  const [shown] = (await once(proxy.stdout as Readable, "data")) as [Buffer];
+  const link = /http:\S+/.exec(String(shown))?.[0] ?? "";
+  const { headers } = await fetch(link, { redirect: "manual" });
+  const page = await fetch(new URL(headers.get("location") ?? "", link), { headers: { cookie: headers.get("set-cookie") ?? "" } });
+  expect(await page.text()).toContain('data-part="regions"');
+  proxy.kill("SIGINT");
+  expect((await proxy.exited).code).toBe(0);
 });
 
 test("the archive runs the SQL quick start", async () => {

@@ -34,7 +34,8 @@ function alertmanagerTlsFiles(instance: Instance): Texts {
   const tls_server_config = { ...pair, client_ca_file: ca_file, client_auth_type: "RequireAndVerifyClientCert" };
   return {
     "conf/web.yml": generatedNotice + formatYaml({ tls_server_config }),
-    "conf/gossip.yml": generatedNotice + formatYaml({ tls_server_config, tls_client_config: client }),
+    // Peers are called by IP address, which the certificate of a named host lacks. Every certificate has this name.
+    "conf/gossip.yml": generatedNotice + formatYaml({ tls_server_config, tls_client_config: { ...client, server_name: "localhost" } }),
     "conf/amtool.yml": generatedNotice + formatYaml({ tls_config: client }),
   };
 }
