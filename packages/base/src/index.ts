@@ -74,6 +74,18 @@ export { isRecord } from "./core/is-record.ts";
 export { hexOfKey, isInRange, keyText } from "./core/keys.ts";
 export { nearestWord } from "./core/nearest.ts";
 export { type Random, randomFrom, seededRandom } from "./core/random.ts";
+export {
+  intersectRanges,
+  mergeRanges,
+  type QueuedRequest,
+  RangeLocks,
+  type RangeMode,
+  type RangeRequest,
+  RangeSet,
+  type Rival,
+  rangeOfKey,
+  type TextRange,
+} from "./core/range-locks.ts";
 export { Secret } from "./core/secret.ts";
 export { formatSize, parseSize } from "./core/size.ts";
 export { decodePem, decodeText, withoutUtf16 } from "./core/text.ts";

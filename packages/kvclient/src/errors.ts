@@ -119,4 +119,12 @@ export const kvErrors = {
     message: (startTs: bigint) => `transaction ${startTs} missed its deadline and was rolled back`,
     workaround: "Retry the transaction.",
   }),
+  rangeChanged: define({
+    code: 73020,
+    class: "kvclient",
+    scope: "internal",
+    level: "low",
+    message: (key: Uint8Array, startTs: bigint) => `another transaction got into the range at ${hex(key)}, which ${startTs} has read`,
+    workaround: "Retry the transaction.",
+  }),
 };

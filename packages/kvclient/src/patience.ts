@@ -29,7 +29,7 @@ const immediateMax = 64;
 export class Patience {
   private readonly world: World;
   private readonly what: string;
-  private readonly budgetMs: number;
+  private budgetMs: number;
   private readonly signal: AbortSignal;
   private readonly interrupt: AbortSignal | undefined;
   private readonly startMs: number;
@@ -78,6 +78,11 @@ export class Patience {
 
   get waitedMs(): number {
     return Math.round(this.world.clock.monotonicMs() - this.startMs);
+  }
+
+  /** For a wait that has a limit of its own. */
+  extend(ms: number): void {
+    this.budgetMs += ms;
   }
 
   /** For immediate retries: backs off when they keep repeating, as when stores and the placement driver never agree. */

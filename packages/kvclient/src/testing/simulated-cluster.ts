@@ -10,6 +10,7 @@ import { type KeyMode, RegionCache, type RegionDirectory } from "../regions/regi
 import { RegionRequests } from "../regions/region-requests.ts";
 import type { StoreConnection } from "../regions/store-connection.ts";
 import type { CommitTools } from "../txn/committer.ts";
+import { Coordinator } from "../txn/coordinator.ts";
 import { LockCommits } from "../txn/lock-commits.ts";
 import { LockResolver } from "../txn/lock-resolver.ts";
 import { RegionSnapshot } from "../txn/snapshot.ts";
@@ -32,7 +33,10 @@ export interface SimulatedClient {
   readonly cutOff: Set<number>;
   connection(storeId: number): Pick<StoreConnection, "command">;
   begin(options?: TransactionOptions): Promise<KvTransaction>;
+  /** A pessimistic one. */
+  coordinate(): Promise<Coordinator>;
   snapshot(): Promise<RegionSnapshot>;
+  readAt(timestamp: bigint): RegionSnapshot;
   raw(options?: RawOptions): RawClient;
 }
 
@@ -131,7 +135,9 @@ export function createSimulatedCluster(simulation: Simulation, options: Simulate
       cutOff,
       connection: (storeId) => connectionTo(stores[storeIds.indexOf(storeId)] as (typeof stores)[number], storeId),
       begin: async (transaction = {}) => new KvTransaction(tools, await timestamp(), transaction),
+      coordinate: async () => new Coordinator(tools, await timestamp(), { isPessimistic: true }),
       snapshot: async () => new RegionSnapshot(mortal, requests, resolver, await timestamp(), { signal }),
+      readAt: (at) => new RegionSnapshot(mortal, requests, resolver, at, { signal }),
       raw: (raw = {}) => createRawClient(mortal, requestsOf("raw"), signal, raw),
     };
   };

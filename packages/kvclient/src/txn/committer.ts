@@ -28,6 +28,12 @@ export interface Mutation {
   readonly isLocked: boolean;
 }
 
+export interface LockWait {
+  readonly waitMs: number;
+  /** Checked about once a second. */
+  readonly signal: AbortSignal | undefined;
+}
+
 export interface CommitPlan {
   readonly startTs: bigint;
   /** 0 in an optimistic transaction. */
@@ -37,6 +43,10 @@ export interface CommitPlan {
   readonly primary: Uint8Array;
   /** Counts from `startTs`, so it grows while a long commit runs. */
   readonly lockTtlMs: () => number;
+  /** How many locks the transaction holds. */
+  readonly weight?: number;
+  /** Must succeed before the transaction commits at a timestamp. The commit then takes two phases. */
+  readonly confirm?: ((commitTs: bigint) => Promise<void>) | undefined;
 }
 
 export interface CommitOptions {
@@ -51,8 +61,10 @@ export interface CommitOptions {
   readonly deadlineMs?: (() => number) | undefined;
   /** For pessimistic transactions: keys written without a lock are protected by the locks of other keys, and never conflict. */
   readonly trustsLocks?: boolean;
-  /** Fails with `writeConflict` instead of waiting long for a lock. No deadlock detector sees the waits of a commit. */
+  /** Fails with `writeConflict` instead of waiting long for a lock. No deadlock detector sees these waits of a commit. */
   readonly yieldsToLocks?: boolean;
+  /** For the range locks of others. Without it, they are awaited like other locks. */
+  readonly rangeWait?: LockWait;
 }
 
 export interface CommitTools {
@@ -78,7 +90,7 @@ interface Attempt {
   readonly minCommitTs: bigint;
   /** 0 if the stores do not choose the timestamp. */
   readonly maxCommitTs: bigint;
-  readonly tryAsync: boolean;
+  tryAsync: boolean;
   readonly tryOnePhase: boolean;
 }
 
@@ -159,11 +171,15 @@ export class Committer {
   private async prewriteAll(): Promise<Prewritten> {
     const { plan, tools, patience } = this;
     const keyBytes = plan.mutations.reduce((sum, { key }) => sum + key.length, 0);
-    const tryOnePhase = this.options.onePhase !== false && (await this.fitsOneRequest());
+    const tryOnePhase = plan.confirm === undefined && this.options.onePhase !== false && (await this.fitsOneRequest());
     // Readers treat an async commit as committed once all its locks exist. A check leaves no lock, yet may have failed.
     const hasChecks = plan.mutations.some(({ op }) => op === "CheckNotExists");
     const tryAsync =
-      this.options.asyncCommit !== false && !hasChecks && plan.mutations.length <= asyncKeysMax && keyBytes <= asyncKeyBytesMax;
+      plan.confirm === undefined &&
+      this.options.asyncCommit !== false &&
+      !hasChecks &&
+      plan.mutations.length <= asyncKeysMax &&
+      keyBytes <= asyncKeyBytesMax;
     this.commitsByPrewrite = tryAsync || tryOnePhase;
     let minCommitTs = (plan.forUpdateTs > plan.startTs ? plan.forUpdateTs : plan.startTs) + 1n;
     // Anything committed before this commit began, on any store, must have an earlier timestamp.
@@ -228,8 +244,11 @@ export class Committer {
       lock_ttl: plan.lockTtlMs(),
       txn_size: batch.length,
       secondaries: listsSecondaries ? this.keys().filter((key) => compareBytes(key, plan.primary) !== 0) : [],
+      wait_left_ms: 0,
+      weight: Math.max(plan.weight ?? 0, plan.mutations.length),
     };
     for (let blockedAtMs: number | undefined; ;) {
+      const sentAtMs = request.wait_left_ms > 0 ? patience.waitedMs : undefined;
       const answer = await tools.requests.command(region, "Prewrite", request, patience, {
         context,
         onUnknown: () => {
@@ -237,6 +256,7 @@ export class Committer {
           context.is_retry_request = true;
         },
       });
+      if (sentAtMs !== undefined) patience.extend(patience.waitedMs - sentAtMs);
       if (answer === moved) return batch;
       if (answer.errors.length === 0) {
         if (answer.one_pc_commit_ts > 0n) state.onePhaseTs = answer.one_pc_commit_ts;
@@ -244,7 +264,18 @@ export class Committer {
         else if (answer.min_commit_ts > state.minCommitTs) state.minCommitTs = answer.min_commit_ts;
         return [];
       }
-      const conflict = answer.errors[0]?.conflict;
+      const { conflict, locked, deadlock } = answer.errors[0] as kvrpcpb.KeyError;
+      // This is no verdict, because an earlier try whose answer was lost may still be waiting.
+      if (deadlock !== null) throw kvErrors.deadlock([deadlock.lock_key, deadlock.lock_ts]);
+      if (locked?.is_range === true && this.options.rangeWait !== undefined) {
+        blockedAtMs ??= patience.waitedMs;
+        const isWhole = batch.length === plan.mutations.length;
+        request.wait_left_ms = await this.timeToWait(locked, this.options.rangeWait, isWhole, patience.waitedMs - blockedAtMs);
+        request.lock_ttl = plan.lockTtlMs();
+        if (isWhole || !request.use_async_commit) continue;
+        await this.giveUpAsyncCommit(attempt, state);
+        return this.prewrite(region, batch, attempt, state);
+      }
       if (this.options.trustsLocks === true && conflict?.reason === "Optimistic" && conflict.conflict_ts !== plan.startTs) {
         // Typically the rollback record of a commit that yielded to this transaction.
         request.for_update_ts = await tools.pd.tso();
@@ -254,6 +285,32 @@ export class Committer {
       blockedAtMs ??= patience.waitedMs;
       await this.overcome(answer.errors, patience.waitedMs - blockedAtMs);
     }
+  }
+
+  /** How long a prewrite may still wait for a range lock. */
+  private async timeToWait({ key, lock_version }: kvrpcpb.LockInfo, wait: LockWait, isWhole: boolean, blockedMs: number): Promise<number> {
+    const { plan, options, patience } = this;
+    // Without a primary, the locks that are already written would stop readers for as long as this waits.
+    const stopsReaders = options.yieldsToLocks === true && !isWhole && plan.mutations.length <= batchKeysMax;
+    if (stopsReaders && !this.isUnknown) throw aboutKey(key, kvErrors.writeConflict([key, plan.startTs, lock_version]));
+    const cause = kvErrors.lockWaitTimedOut([key, lock_version]);
+    if (blockedMs >= wait.waitMs) throw cause;
+    wait.signal?.throwIfAborted();
+    await patience.again(cause);
+    return Math.ceil(wait.waitMs - blockedMs);
+  }
+
+  /** Readers can pass the locks of a transaction whose primary says that it commits in two phases. */
+  private async giveUpAsyncCommit(attempt: Attempt, state: Prewritten): Promise<void> {
+    const { plan, tools, patience } = this;
+    if (!attempt.tryAsync) return;
+    attempt.tryAsync = false;
+    state.isAsync = false;
+    const primary = plan.mutations.filter(({ key }) => compareBytes(key, plan.primary) === 0);
+    await sendByRegion(tools.requests.regions, primary, patience, {
+      keyOf: ({ key }) => key,
+      send: (region, batch) => this.prewrite(region, batch, attempt, state),
+    });
   }
 
   /** Returns when a refused prewrite is worth sending again. */
@@ -322,6 +379,7 @@ export class Committer {
   private async newCommitTs(): Promise<bigint> {
     const commitTs = await this.patience.race(this.tools.pd.tso());
     this.latestCommitTs(commitTs);
+    await this.plan.confirm?.(commitTs);
     return commitTs;
   }
 

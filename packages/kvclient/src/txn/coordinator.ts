@@ -4,10 +4,12 @@ import type { kvrpcpb } from "@skein/store/wire";
 import type { CachedRegion } from "../core/region-index.ts";
 import { kvErrors } from "../errors.ts";
 import { Patience } from "../patience.ts";
+import type { ScanRange } from "../raw/raw-client.ts";
 import { batchedKeys, sendByRegion } from "../regions/by-region.ts";
 import { moved } from "../regions/region-requests.ts";
-import { type CommitOptions, type CommitTools, Committer, type Mutation } from "./committer.ts";
+import { type CommitOptions, type CommitTools, Committer, type LockWait, type Mutation } from "./committer.ts";
 import { keyError } from "./key-errors.ts";
+import { type RangeCall, RangeLocks } from "./range-locks.ts";
 
 export interface CoordinatorOptions {
   readonly isPessimistic?: boolean;
@@ -15,10 +17,7 @@ export interface CoordinatorOptions {
   readonly lifeMsMax?: number;
 }
 
-export interface LockCall {
-  readonly waitMs: number;
-  /** Checked about once a second. */
-  readonly signal: AbortSignal | undefined;
+export interface LockCall extends LockWait {
   /** Asks only whether the keys exist. The values of many keys may not fit in one answer. */
   readonly skipsValues?: boolean;
 }
@@ -45,6 +44,8 @@ export class Coordinator {
   private readonly tools: CommitTools;
   private readonly options: CoordinatorOptions;
   private readonly locks = new Map<string, HeldLock>();
+  private ranges: RangeLocks | undefined;
+  private hasSeenRangeLocks = false;
   private readonly startMs: number;
   private forUpdateTs: bigint;
   /** Locks up to this timestamp may be removed by a release that is still in flight, so new ones need a later timestamp. */
@@ -77,6 +78,16 @@ export class Coordinator {
     return this.forUpdateTs;
   }
 
+  /** How many locks it holds. */
+  get weight(): number {
+    return this.locks.size + (this.ranges?.count ?? 0);
+  }
+
+  /** Whether a region in which it has locked a key had range locks, which its commit might have to wait for. */
+  get isNearRangeLocks(): boolean {
+    return this.hasSeenRangeLocks;
+  }
+
   /** Passes on a timestamp that the caller has fetched: locking a key that changed before it then takes one request instead of two. */
   observe(timestamp: bigint): void {
     if (timestamp > this.forUpdateTs) this.forUpdateTs = timestamp;
@@ -87,6 +98,20 @@ export class Coordinator {
     const run = this.locking.then(() => this.lockNow(keys, call));
     this.locking = run.catch(() => {}); // the caller gets the error
     return run;
+  }
+
+  /** Returns a timestamp from which on the ranges read the same. They must ascend. */
+  async lockRanges(ranges: readonly ScanRange[], call: RangeCall): Promise<bigint> {
+    this.requireOpen();
+    this.ranges ??= new RangeLocks(this.tools, this, this.options.lifeMsMax ?? longestLifeMs);
+    const timestamp = await this.ranges.lock(ranges, call);
+    this.observe(timestamp);
+    return timestamp;
+  }
+
+  /** For a transaction that ends without writing. Rejects with `rangeChanged` if its range locks have not held. */
+  async confirmRanges(): Promise<void> {
+    await this.ranges?.confirm(this.forUpdateTs);
   }
 
   /** `mutations` must include every locked key. See `Committer.commit`. */
@@ -105,6 +130,8 @@ export class Coordinator {
         mutations,
         primary: this.primary,
         lockTtlMs: () => this.ageMs() + (isLong ? longTtlMs : firstTtlMs),
+        weight: this.weight,
+        confirm: this.ranges?.confirm.bind(this.ranges),
       };
       return await new Committer(this.tools, plan, options).commit();
     } catch (error) {
@@ -112,14 +139,15 @@ export class Coordinator {
       throw error;
     } finally {
       this.stopBeat();
+      if (this.ranges !== undefined) await this.ranges.release();
     }
   }
 
   /** Ends the transaction without writing. */
-  release(): Promise<void> {
+  async release(): Promise<void> {
     this.isOver = true;
     this.stopBeat();
-    return this.unlock([...this.locks.values()].map(({ key }) => key));
+    await Promise.all([this.unlock([...this.locks.values()].map(({ key }) => key)), this.ranges?.release()]);
   }
 
   /** Throws `transactionLost` if others may have removed the locks. */
@@ -196,16 +224,16 @@ export class Coordinator {
         continue;
       }
       const locks = answer.errors.flatMap(({ locked }) => locked ?? []);
-      const { waitMs } = await resolver.resolve(locks, 0n, patience);
       const first = locks[0];
       if (first === undefined) continue;
-      if (waitMs === 0) {
+      if (!first.is_range && (await resolver.resolve(locks, 0n, patience)).waitMs === 0) {
         await resolver.resolveFollowing(first, patience);
         continue;
       }
       const cause = kvErrors.lockWaitTimedOut([first.key, first.lock_version]);
       if (world.clock.monotonicMs() >= deadlineMs) throw cause;
-      await patience.wait("lockFast", cause);
+      // A pause would cost it its place in the queue for a range.
+      await (first.is_range ? patience.again(cause) : patience.wait("lockFast", cause));
     }
   }
 
@@ -218,6 +246,8 @@ export class Coordinator {
       for_update_ts: this.forUpdateTs,
       is_first_lock: this.locks.size === 0 && batch.length === 1,
       wait_timeout: waitMs <= 0 ? -1 : Math.ceil(Math.min(waitMs, waitSliceMs)),
+      wait_left_ms: Math.max(Math.ceil(waitMs), 0),
+      weight: this.weight + batch.length,
       return_values: !skipsValues,
       check_existence: skipsValues,
       min_commit_ts: this.forUpdateTs + 1n,
@@ -227,6 +257,7 @@ export class Coordinator {
   }
 
   private remember(batch: readonly Uint8Array[], call: LockCall, askedTs: bigint, answer: kvrpcpb.PessimisticLockResponse): void {
+    this.hasSeenRangeLocks ||= answer.has_range_locks;
     for (const [at, key] of batch.entries()) {
       const result = answer.results[at];
       const exists = result?.existence ?? answer.not_founds[at] !== true;

@@ -30,8 +30,8 @@ export function connectDetector(world: World, { pd, storeId, tls }: DetectorLine
         lost();
       },
     });
-    const send = (tp: deadlock.DeadlockRequestType, { txn, waitFor, key, keyHash }: WaitEdge) =>
-      void stream.send({ tp, entry: { txn, wait_for_txn: waitFor, key, key_hash: keyHash } });
+    const send = (tp: deadlock.DeadlockRequestType, { txn, waitFor, key, keyHash, weight = 0 }: WaitEdge) =>
+      void stream.send({ tp, entry: { txn, wait_for_txn: waitFor, key, key_hash: keyHash, weight } });
     return {
       detect: (edge) => send("Detect", edge),
       leave: (edge) => send("CleanUpWaitFor", edge),

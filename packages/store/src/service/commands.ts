@@ -117,6 +117,7 @@ const rows: readonly Row[] = [
   row("KVPessimisticRollback", "PessimisticRollback", "errors", (s, q: kvrpcpb.PessimisticRollbackRequest, c) =>
     s.transactions.pessimisticRollback(q, c),
   ),
+  row("KvLockRanges", "LockRanges", "error", (s, q: kvrpcpb.LockRangesRequest, c) => s.transactions.lockRanges(q, c), long),
   row("KvCheckTxnStatus", "CheckTxnStatus", "error", (s, q: kvrpcpb.CheckTxnStatusRequest, c) => s.transactions.checkTxnStatus(q, c)),
   row("KvTxnHeartBeat", "TxnHeartBeat", "error", (s, q: kvrpcpb.TxnHeartBeatRequest, c) => s.transactions.txnHeartBeat(q, c)),
   row("KvCheckSecondaryLocks", "CheckSecondaryLocks", "error", (s, q: kvrpcpb.CheckSecondaryLocksRequest, c) =>

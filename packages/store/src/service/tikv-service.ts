@@ -1,7 +1,7 @@
 /** The services of a store's port: `tikvpb.Tikv`, `deadlock.Deadlock`, health. */
 import { copyBytes, type World } from "@skein/base";
 import { type Handlers, type Implementation, implement } from "@skein/rpc";
-import type { WaitEdge } from "../txn/core/wait-graph.ts";
+import { type Deadlock, entryOf, type WaitEdge } from "../txn/core/wait-graph.ts";
 import type { LeaderDetector } from "../txn/deadlock.ts";
 import { coprocessor, deadlock, tikvpb } from "../wire/index.ts";
 import { type BatchLimits, defaultBatchLimits, serveBatchCommands } from "./batch-commands.ts";
@@ -40,24 +40,19 @@ export function createTikvServices(world: World, options: TikvServiceOptions): I
 /** The deadlock service, which other stores call on the leader of the first region. */
 function serveDeadlocks(detector: LeaderDetector, nowMs: () => number): Implementation {
   return implement(deadlock.deadlock, {
-    GetWaitForEntries: () => ({
-      entries: detector.graph.edges().map(({ txn, waitFor, key, keyHash }) => ({ txn, wait_for_txn: waitFor, key, key_hash: keyHash })),
-    }),
+    GetWaitForEntries: () => ({ entries: detector.graph.edges().map(entryOf) }),
     Detect: (call) => ({
       message: ({ tp, entry }) => {
         if (entry === null) return;
-        const edge: WaitEdge = { txn: entry.txn, waitFor: entry.wait_for_txn, keyHash: entry.key_hash, key: copyBytes(entry.key) };
+        const { txn, wait_for_txn: waitFor, key_hash: keyHash, weight } = entry;
+        const edge: WaitEdge = { txn, waitFor, keyHash, key: copyBytes(entry.key), weight };
         if (tp === "CleanUp") detector.graph.removeAll(edge.txn);
         else if (tp === "CleanUpWaitFor") detector.graph.remove(edge);
         else if (tp === "Detect") {
-          const found = detector.graph.detect(edge, nowMs());
-          if (found === null) return;
-          call.send({
-            entry,
-            deadlock_key_hash: found.keyHash,
-            deadlock_key: found.key,
-            wait_chain: found.chain.map((each) => ({ txn: each.txn, wait_for_txn: each.waitFor, key: each.key, key_hash: each.keyHash })),
-          });
+          const giveWay = ({ keyHash: hash, key, chain }: Deadlock) =>
+            void call.send({ entry: entryOf(edge), deadlock_key_hash: hash, deadlock_key: key, wait_chain: chain.map(entryOf) });
+          const found = detector.graph.detect(edge, nowMs(), giveWay);
+          if (found !== null) giveWay(found);
         }
       },
     }),

@@ -87,7 +87,7 @@ export class LeaderDetector implements DeadlockDetector {
   }
 
   #detectHere({ edge, found }: Waiting): void {
-    const deadlock = this.graph.detect(edge, this.#options.clock.nowMs());
+    const deadlock = this.graph.detect(edge, this.#options.clock.nowMs(), found);
     if (deadlock !== null) found(deadlock);
   }
 

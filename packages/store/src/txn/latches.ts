@@ -18,6 +18,11 @@ export class Latches {
     return this.#waiting;
   }
 
+  /** The keys that are held or awaited. */
+  names(): string[] {
+    return Array.from(this.#last, ([name]) => name);
+  }
+
   /** `ready` is null if the keys were free. Once the caller holds them, it must `release`. Duplicates are allowed. */
   acquire(names: readonly string[]): { readonly ready: Promise<void> | null; readonly release: () => void } {
     const holder: Holder = { awaited: 0, successors: [], start: null };

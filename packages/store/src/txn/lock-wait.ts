@@ -1,6 +1,7 @@
-/** Pessimistic lock requests wait here until the lock is released, they time out, or a deadlock is detected. */
+/** Lock requests wait here until the lock is released, they time out, or a deadlock is detected. */
 import { type Clock, keyText, type Timer } from "@skein/base";
-import type { Deadlock, WaitEdge } from "./core/wait-graph.ts";
+import type { KeyError } from "./core/key-state.ts";
+import { type Deadlock, entryOf, type WaitEdge } from "./core/wait-graph.ts";
 
 export interface DeadlockDetector {
   /** `found` may be called once, at any time until `leave`. */
@@ -10,6 +11,31 @@ export interface DeadlockDetector {
 
 export type WaitEnd =
   { readonly kind: "released" } | { readonly kind: "timeout" } | { readonly kind: "deadlock"; readonly deadlock: Deadlock };
+
+/** Who waits, and until when by the monotonic clock. */
+export interface Patience {
+  readonly txn: bigint;
+  readonly weight: number;
+  /** Of this call. */
+  readonly deadlineMs: number;
+  /** Until then, the client calls again. */
+  readonly clientDeadlineMs: number;
+  readonly signal: AbortSignal | undefined;
+}
+
+/** Null if there is no time left to wait. */
+type Waiting = Promise<WaitEnd> | null;
+
+export interface Blocked {
+  readonly error: KeyError;
+  readonly waiting: Waiting;
+}
+
+/** The answer stands unless `waiting` ends with a release or a deadlock. */
+export interface Tried<Answer> {
+  readonly answer: Answer;
+  readonly waiting: Waiting;
+}
 
 interface Waiter {
   readonly edge: WaitEdge;
@@ -25,6 +51,7 @@ export class LockWaits {
   readonly #detector: DeadlockDetector;
   readonly #waitersMax: number;
   readonly #wakeDelayMs: number;
+  readonly #waitMsMax: number;
   #count = 0;
 
   constructor(options: {
@@ -32,15 +59,41 @@ export class LockWaits {
     readonly detector: DeadlockDetector;
     readonly waitersMax?: number;
     readonly wakeDelayMs?: number;
+    readonly waitForLockMsMax?: number;
   }) {
     this.#clock = options.clock;
     this.#detector = options.detector;
     this.#waitersMax = options.waitersMax ?? 10_000;
     this.#wakeDelayMs = options.wakeDelayMs ?? 20;
+    this.#waitMsMax = options.waitForLockMsMax ?? 1000;
   }
 
   get count(): number {
     return this.#count;
+  }
+
+  /** A call that asks for 0 waits as long as the store allows, and one that asks for less does not wait. */
+  patience(request: { start_version: bigint; weight: number; wait_left_ms: number }, askedMs: number, signal?: AbortSignal): Patience {
+    const nowMs = this.#clock.monotonicMs();
+    const deadlineMs = nowMs + Math.min(askedMs || Infinity, this.#waitMsMax);
+    return { txn: request.start_version, weight: request.weight, deadlineMs, clientDeadlineMs: nowMs + request.wait_left_ms, signal };
+  }
+
+  /** Joins the queue of a key. */
+  begin(key: Uint8Array, awaited: Omit<WaitEdge, "txn" | "weight">, { txn, weight, deadlineMs, signal }: Patience): Waiting {
+    const waitMs = deadlineMs - this.#clock.monotonicMs();
+    return waitMs > 0 ? this.wait(key, { ...awaited, txn, weight }, waitMs, signal) : null;
+  }
+
+  /** Tries again whenever what was in the way has been released. */
+  async retry<Answer>(attempt: (hasWaited: boolean) => Promise<Tried<Answer>>, failure: (error: KeyError) => Answer): Promise<Answer> {
+    for (let hasWaited = false; ; hasWaited = true) {
+      const { answer, waiting } = await attempt(hasWaited);
+      if (waiting === null) return answer;
+      const end = await waiting;
+      if (end.kind === "timeout") return answer;
+      if (end.kind === "deadlock") return failure(deadlockError(end.deadlock));
+    }
   }
 
   /** Waits for the key's lock to be released. If the queue is full, times out immediately. */
@@ -91,6 +144,19 @@ export class LockWaits {
     const now = this.#clock.monotonicMs();
     return [...this.#waiters.values()].flat().map(({ edge, sinceMs }) => ({ ...edge, waitedMs: now - sinceMs }));
   }
+}
+
+function deadlockError({ keyHash, key, chain }: Deadlock): KeyError {
+  const own = chain.at(-1);
+  return {
+    deadlock: {
+      lock_ts: own?.waitFor ?? 0n,
+      lock_key: own?.key ?? key,
+      deadlock_key_hash: keyHash,
+      deadlock_key: key,
+      wait_chain: chain.map(entryOf),
+    },
+  };
 }
 
 /** 64 bits of a key (FNV-1a). Only equality counts. */

@@ -1,23 +1,23 @@
 /** Acquires pessimistic locks, and waits for those of other transactions. */
-import type { Clock } from "@skein/base";
 import type { RegionContext } from "../region-kv.ts";
 import type { kvrpcpb } from "../wire/index.ts";
 import type { ConcurrencyManager } from "./concurrency.ts";
-import { abort, type KeyError, newestChange } from "./core/key-state.ts";
+import { abort, type KeyError, type KeyState, newestChange } from "./core/key-state.ts";
 import { lockKey, unlockKey } from "./core/pessimistic.ts";
-import type { Deadlock, WaitEdge } from "./core/wait-graph.ts";
 import { type Answer, type KeyCommands, keysOf, nothing } from "./key-commands.ts";
-import { hashOf, type LockWaits, type WaitEnd } from "./lock-wait.ts";
+import { hashOf, type LockWaits, type Patience, type Tried } from "./lock-wait.ts";
 import { invalidTimestamp, type Present } from "./present.ts";
+import type { RangeLocking } from "./range-locking.ts";
 import { after, loadVersionsOf, valueOf } from "./reader.ts";
 
 export interface PessimisticLocksOptions {
-  readonly clock: Clock;
   readonly concurrency: ConcurrencyManager;
   readonly waits: LockWaits;
   readonly present: Present;
-  readonly waitForLockMsMax?: number;
+  readonly ranges: RangeLocking;
 }
+
+type Locked = Answer<kvrpcpb.PessimisticLockResponse>;
 
 export class PessimisticLocks {
   readonly #commands: KeyCommands;
@@ -28,40 +28,40 @@ export class PessimisticLocks {
     this.#options = options;
   }
 
-  async lock(request: kvrpcpb.PessimisticLockRequest, context: RegionContext): Promise<Answer<kvrpcpb.PessimisticLockResponse>> {
-    const deadlineMs = this.#options.clock.monotonicMs() + this.#waitMs(request.wait_timeout);
-    let hasWaited = false;
-    for (;;) {
-      const tried = await this.#tryLock(request, context, hasWaited, deadlineMs);
-      if (tried.waiting === null) return tried.answer;
-      const end = await tried.waiting;
-      if (end.kind === "timeout") return tried.answer;
-      if (end.kind === "deadlock") return { errors: [deadlockError(tried.edge as WaitEdge, end.deadlock)] };
-      hasWaited = true;
-    }
+  lock(request: kvrpcpb.PessimisticLockRequest, context: RegionContext): Promise<Locked> {
+    const { waits } = this.#options;
+    const patience = waits.patience(request, request.wait_timeout, context.signal);
+    return waits.retry(
+      (hasWaited) => this.#tryLock(request, context, hasWaited, patience),
+      (error) => ({ errors: [error] }),
+    );
   }
 
-  /** 0 and the maximum value wait as long as the store allows; a negative value does not wait. */
-  #waitMs(asked: number): number {
-    const max = this.#options.waitForLockMsMax ?? 1000;
-    if (asked < 0) return 0;
-    return asked === 0 ? max : Math.min(asked, max);
-  }
-
-  async #tryLock(request: kvrpcpb.PessimisticLockRequest, context: RegionContext, hasWaited: boolean, deadlineMs: number) {
-    type Tried = { answer: Answer<kvrpcpb.PessimisticLockResponse>; waiting: Promise<WaitEnd> | null; edge: WaitEdge | null };
+  async #tryLock(
+    request: kvrpcpb.PessimisticLockRequest,
+    context: RegionContext,
+    hasWaited: boolean,
+    patience: Patience,
+  ): Promise<Tried<Locked>> {
+    const { waits, ranges } = this.#options;
     const { start_version: startTs, for_update_ts: forUpdateTs } = request;
     const isForced = request.wake_up_mode === "WakeUpModeForceLock" && request.mutations.length === 1;
     if (forUpdateTs < startTs) {
       const error = abort(`for_update_ts ${forUpdateTs} is older than start_ts ${startTs}`);
-      return Promise.resolve<Tried>({ answer: { errors: [error] }, waiting: null, edge: null });
+      return { answer: { errors: [error] }, waiting: null };
     }
     // Values read at this timestamp must stay valid even if the lock is removed before its transaction ends.
     if (this.#options.concurrency.isBeyond(forUpdateTs)) await this.#options.present.learn(forUpdateTs);
     if (!this.#options.concurrency.observe(forUpdateTs)) {
-      return Promise.resolve<Tried>({ answer: { errors: [invalidTimestamp(forUpdateTs)] }, waiting: null, edge: null });
+      return { answer: { errors: [invalidTimestamp(forUpdateTs)] }, waiting: null };
     }
-    return this.#commands.run(context, request.mutations, async (acting, states): Promise<Tried> => {
+    const failure = (error: KeyError): Locked =>
+      isForced ? { errors: [error], results: [{ type: "LockResultFailed" }] } : { errors: [error] };
+    return this.#commands.run(context, request.mutations, async (acting, states): Promise<Tried<Locked>> => {
+      const isNew = ({ lock }: KeyState) => lock?.startTs !== startTs;
+      const blocked = ranges.isIdle ? null : ranges.admit(startTs, states.filter(isNew), patience);
+      if (blocked !== null) return { answer: failure(blocked.error), waiting: blocked.waiting };
+      const hint = ranges.isUsedIn(acting.region) ? { has_range_locks: true } : undefined;
       const { reader } = acting;
       const values: Uint8Array[] = [];
       const missing: boolean[] = [];
@@ -94,18 +94,15 @@ export class PessimisticLocks {
           if (outcome.conflictTs !== 0n) conflictTs = outcome.conflictTs;
           continue;
         }
-        const tried: Tried = nothing(acting, {
-          answer: isForced ? { errors: [outcome.error], results: [{ type: "LockResultFailed" as const }] } : { errors: [outcome.error] },
+        const tried: { answer: Locked; waiting: Tried<Locked>["waiting"] } = nothing(acting, {
+          answer: failure(outcome.error),
           waiting: null,
-          edge: null,
         });
-        const waitMs = deadlineMs - this.#options.clock.monotonicMs();
-        if (outcome.lock === null || waitMs <= 0) return tried;
-        const edge: WaitEdge = { txn: startTs, waitFor: outcome.lock.startTs, key: state.userKey, keyHash: hashOf(state.key) };
+        if (outcome.lock === null) return tried;
+        const awaited = { waitFor: outcome.lock.startTs, key: state.userKey, keyHash: hashOf(state.key) };
         // Join the queue before anyone can release the lock.
         acting.afterwards(() => {
-          tried.waiting = this.#options.waits.wait(state.key, edge, waitMs, context.signal);
-          tried.edge = edge;
+          tried.waiting = waits.begin(state.key, awaited, patience);
         });
         return tried;
       }
@@ -122,13 +119,13 @@ export class PessimisticLocks {
                 locked_with_conflict_ts: conflictTs,
               },
             ],
+            ...hint,
           },
           waiting: null,
-          edge: null,
         };
       }
       const answer = request.return_values ? { values, not_founds: missing } : request.check_existence ? { not_founds: missing } : {};
-      return { answer, waiting: null, edge: null };
+      return { answer: { ...answer, ...hint }, waiting: null };
     });
   }
 
@@ -156,16 +153,4 @@ export class PessimisticLocks {
       from = after((found.at(-1) as { key: Uint8Array }).key);
     }
   }
-}
-
-function deadlockError(edge: WaitEdge, deadlock: Deadlock): KeyError {
-  return {
-    deadlock: {
-      lock_ts: edge.waitFor,
-      lock_key: edge.key,
-      deadlock_key_hash: deadlock.keyHash,
-      deadlock_key: deadlock.key,
-      wait_chain: deadlock.chain.map(({ txn, waitFor, keyHash, key }) => ({ txn, wait_for_txn: waitFor, key_hash: keyHash, key })),
-    },
-  };
 }

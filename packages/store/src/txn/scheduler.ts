@@ -4,7 +4,7 @@
  * In a newer term the decision may be wrong, as another leader may have written in between: the write is refused then. What the
  * memory locks of a command promise to readers holds until its writes are applied, or can never be.
  */
-import { compareBytes, keyText } from "@skein/base";
+import { compareBytes, keyText, RangeSet, rangeOfKey, type TextRange } from "@skein/base";
 import type { EngineReader } from "../engine/engine.ts";
 import { type RegionContext, type RegionDescription, RegionError, type RegionKv, type RegionWrite } from "../region-kv.ts";
 import type { ConcurrencyManager } from "./concurrency.ts";
@@ -59,6 +59,14 @@ export class Scheduler {
   }
   get waiting(): number {
     return this.#latches.waiting;
+  }
+
+  /** Resolves when the commands that have begun on keys in the ranges have ended. */
+  async drained(ranges: readonly TextRange[]): Promise<void> {
+    const wanted = new RangeSet(ranges);
+    const { ready, release } = this.#latches.acquire(this.#latches.names().filter((name) => wanted.meets([rangeOfKey(name)])));
+    await ready;
+    release();
   }
 
   /** `keys` are the engine's, `names` the same as keys of a Map. Rejects with a `RegionError`. */

@@ -11,9 +11,10 @@ import { needsVersions, prewrite } from "./core/prewrite.ts";
 import type { ReadOptions } from "./core/read.ts";
 import { checkSecondary, checkStatus, commitKey, heartBeat, rollBackKey, rollbackError } from "./core/settle.ts";
 import { type Answer, KeyCommands, keysOf, nothing } from "./key-commands.ts";
-import { type DeadlockDetector, LockWaits } from "./lock-wait.ts";
+import { type DeadlockDetector, LockWaits, type Patience, type Tried } from "./lock-wait.ts";
 import { PessimisticLocks } from "./pessimistic-locks.ts";
 import { invalidTimestamp, Present } from "./present.ts";
+import { RangeLocking } from "./range-locking.ts";
 import { clip, encodedRange, endsBeyond } from "./ranges.ts";
 import { get, getMany, type KnownVersions, type KvPair, loadVersions, loadVersionsOf } from "./reader.ts";
 import { RecentWrites } from "./recent-writes.ts";
@@ -41,6 +42,8 @@ export interface TransactionsOptions {
   readonly recent?: RecentWrites;
 }
 
+type Prewritten = Answer<kvrpcpb.PrewriteResponse>;
+
 /** The size limit of one response. */
 export const answerBytesMax = 48 * 1024 * 1024;
 
@@ -54,6 +57,7 @@ export class Transactions {
   readonly #kv: RegionKv;
   readonly #commands: KeyCommands;
   readonly #present: Present;
+  readonly #ranges: RangeLocking;
   readonly #locks: PessimisticLocks;
   readonly #removal: Removal;
   readonly #safePoint = new SafePoint();
@@ -76,7 +80,8 @@ export class Transactions {
     const { concurrency, leads, recent, scheduler, waits } = this;
     this.#commands = new KeyCommands({ kv: options.kv, scheduler, recent });
     this.#present = new Present(concurrency, options);
-    this.#locks = new PessimisticLocks(this.#commands, { ...options, concurrency, waits, present: this.#present });
+    this.#ranges = new RangeLocking(this.#commands, { ...options, concurrency, scheduler, waits, present: this.#present });
+    this.#locks = new PessimisticLocks(this.#commands, { concurrency, waits, present: this.#present, ranges: this.#ranges });
     this.#removal = new Removal(this.#commands, { kv: options.kv, leads, recent, safePoint: this.#safePoint, signal: options.signal });
     options.kv.onLead(this.leads.began);
     options.kv.onReplicaRead((region, readTs) => this.#readAtReplica(region, readTs));
@@ -212,7 +217,15 @@ export class Transactions {
 
   // ── commits ──
 
-  prewrite(request: kvrpcpb.PrewriteRequest, context: RegionContext): Promise<Answer<kvrpcpb.PrewriteResponse>> {
+  prewrite(request: kvrpcpb.PrewriteRequest, context: RegionContext): Promise<Prewritten> {
+    const patience = this.waits.patience(request, request.wait_left_ms || -1, context.signal);
+    return this.waits.retry(
+      () => this.#tryPrewrite(request, context, patience),
+      (error) => ({ errors: [error] }),
+    );
+  }
+
+  #tryPrewrite(request: kvrpcpb.PrewriteRequest, context: RegionContext, patience: Patience): Promise<Tried<Prewritten>> {
     const { start_version: startTs, mutations } = request;
     const choosesTs = request.use_async_commit || request.try_one_pc;
     return this.#commands.run(context, mutations, async (acting, states) => {
@@ -226,6 +239,7 @@ export class Transactions {
       const constraints = request.for_update_ts_constraints;
       const expected = constraints.length === 0 ? null : new Map(constraints.map(({ index, expected_for_update_ts: ts }) => [index, ts]));
       // From here to `hold` nothing may wait.
+      const unlocked = this.#ranges.isIdle ? [] : states.filter(({ lock }, index) => lock === null && isWrite(mutations[index]));
       const done = prewrite(
         {
           primary: request.primary_lock,
@@ -248,8 +262,11 @@ export class Transactions {
         })),
         acting.changes,
       );
+      // A request that is refused, or that repeats a commit, writes nothing and so has nothing to wait for.
+      const blocked = acting.changes.writes.length === 0 ? this.#ranges.withdraw(startTs) : this.#ranges.admit(startTs, unlocked, patience);
+      if (blocked !== null) return nothing(acting, { answer: { errors: [blocked.error] }, waiting: blocked.waiting });
       if (done.memoryLocks.length > 0) acting.hold(done.memoryLocks);
-      return { errors: done.errors, min_commit_ts: done.minCommitTs, one_pc_commit_ts: done.onePcCommitTs };
+      return { answer: { errors: done.errors, min_commit_ts: done.minCommitTs, one_pc_commit_ts: done.onePcCommitTs }, waiting: null };
     });
   }
 
@@ -379,6 +396,9 @@ export class Transactions {
   pessimisticLock(request: kvrpcpb.PessimisticLockRequest, context: RegionContext): Promise<Answer<kvrpcpb.PessimisticLockResponse>> {
     return this.#locks.lock(request, context);
   }
+  lockRanges(request: kvrpcpb.LockRangesRequest, context: RegionContext): Promise<Answer<kvrpcpb.LockRangesResponse>> {
+    return this.#ranges.lock(request, context);
+  }
   pessimisticRollback(
     request: kvrpcpb.PessimisticRollbackRequest,
     context: RegionContext,
@@ -418,6 +438,8 @@ export class Transactions {
       throw new RegionError({ kind: "maxTimestampNotSynced" }, `region ${regionId} has no timestamp of its new term yet`);
   }
 }
+
+const isWrite = (mutation: kvrpcpb.Mutation | undefined) => mutation?.op !== "Lock" && mutation?.op !== "CheckNotExists";
 
 const atReplica = (context: RegionContext, readTs: bigint) => (context.replicaRead ? { ...context, readTs } : context);
 

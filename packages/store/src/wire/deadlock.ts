@@ -11,6 +11,8 @@ export type WaitForEntry = {
   readonly key: Uint8Array;
   readonly resource_group_tag: Uint8Array;
   readonly wait_time: number;
+  /** Skein's own: see `LockRangesRequest`. */
+  readonly weight: number;
 };
 export const WaitForEntry = message<WaitForEntry>("deadlock.WaitForEntry", {
   txn: big(1),
@@ -19,6 +21,7 @@ export const WaitForEntry = message<WaitForEntry>("deadlock.WaitForEntry", {
   key: bytes(4),
   resource_group_tag: bytes(5),
   wait_time: u64(6),
+  weight: u64(100),
 });
 
 export type WaitForEntriesResponse = { readonly entries: readonly WaitForEntry[] };

@@ -1,4 +1,4 @@
-/** Requests to regions and what they answer. */
+/** Requests to regions and what they answer. `LockRanges`, and the fields from number 100 on that serve it, are Skein's own. */
 
 import { metapb } from "@skein/placement/wire";
 import { big, bool, bytes, embed, i32, i64, many, message, names, text, u32, u64 } from "@skein/rpc";
@@ -94,6 +94,8 @@ export type LockInfo = {
   readonly min_commit_ts: bigint;
   readonly secondaries: readonly Uint8Array[];
   readonly duration_to_last_update_ms: number;
+  /** The key lies in a range lock, which has no primary to ask about. */
+  readonly is_range: boolean;
 };
 export const LockInfo = message<LockInfo>("kvrpcpb.LockInfo", {
   primary_lock: bytes(1),
@@ -107,6 +109,7 @@ export const LockInfo = message<LockInfo>("kvrpcpb.LockInfo", {
   min_commit_ts: big(9),
   secondaries: many(bytes(10)),
   duration_to_last_update_ms: u64(11),
+  is_range: bool(100),
 });
 
 export const writeConflictReasonNames = [
@@ -308,6 +311,9 @@ export type PrewriteRequest = {
   readonly max_commit_ts: bigint;
   readonly assertion_level: AssertionLevel;
   readonly for_update_ts_constraints: readonly PrewriteRequestForUpdateTSConstraint[];
+  /** As in `LockRangesRequest`. A prewrite waits only for range locks. */
+  readonly wait_left_ms: number;
+  readonly weight: number;
 };
 export const PrewriteRequest = message<PrewriteRequest>("kvrpcpb.PrewriteRequest", {
   context: embed(1, Context),
@@ -326,6 +332,8 @@ export const PrewriteRequest = message<PrewriteRequest>("kvrpcpb.PrewriteRequest
   max_commit_ts: big(14),
   assertion_level: names(15, assertionLevelNames),
   for_update_ts_constraints: many(embed(16, PrewriteRequestForUpdateTSConstraint)),
+  wait_left_ms: u64(100),
+  weight: u64(101),
 });
 
 export type PrewriteResponse = {
@@ -359,6 +367,9 @@ export type PessimisticLockRequest = {
   readonly check_existence: boolean;
   readonly lock_only_if_exists: boolean;
   readonly wake_up_mode: PessimisticLockWakeUpMode;
+  /** As in `LockRangesRequest`. */
+  readonly wait_left_ms: number;
+  readonly weight: number;
 };
 export const PessimisticLockRequest = message<PessimisticLockRequest>("kvrpcpb.PessimisticLockRequest", {
   context: embed(1, Context),
@@ -375,6 +386,8 @@ export const PessimisticLockRequest = message<PessimisticLockRequest>("kvrpcpb.P
   check_existence: bool(12),
   lock_only_if_exists: bool(13),
   wake_up_mode: names(14, pessimisticLockWakeUpModeNames),
+  wait_left_ms: u64(100),
+  weight: u64(101),
 });
 
 export const pessimisticLockKeyResultTypeNames = ["LockResultNormal", "LockResultLockedWithConflict", "LockResultFailed"] as const;
@@ -403,6 +416,8 @@ export type PessimisticLockResponse = {
   readonly values: readonly Uint8Array[];
   readonly not_founds: readonly boolean[];
   readonly results: readonly PessimisticLockKeyResult[];
+  /** Somebody holds a range lock in the region. */
+  readonly has_range_locks: boolean;
 };
 export const PessimisticLockResponse = message<PessimisticLockResponse>("kvrpcpb.PessimisticLockResponse", {
   region_error: embed(1, errorpb.Error),
@@ -412,6 +427,53 @@ export const PessimisticLockResponse = message<PessimisticLockResponse>("kvrpcpb
   values: many(bytes(5)),
   not_founds: many(bool(6)),
   results: many(embed(8, PessimisticLockKeyResult)),
+  has_range_locks: bool(100),
+});
+
+export type LockedRange = {
+  readonly start_key: Uint8Array;
+  readonly end_key: Uint8Array;
+  /** Unless it is 0, a newer version in the range is a conflict. */
+  readonly unchanged_since: bigint;
+};
+export const LockedRange = message<LockedRange>("kvrpcpb.LockedRange", { start_key: bytes(1), end_key: bytes(2), unchanged_since: big(3) });
+
+export type LockRangesRequest = {
+  readonly context: Context | null;
+  readonly start_version: bigint;
+  /** Later commits on this store get a greater timestamp. */
+  readonly current_ts: bigint;
+  /** Without any, the transaction's locks are only renewed. */
+  readonly ranges: readonly LockedRange[];
+  readonly exclusive: boolean;
+  /** Ends all range locks of the transaction on this store. */
+  readonly release: boolean;
+  /** How long the client will wait, in this call and the next ones. */
+  readonly wait_left_ms: number;
+  /** How many locks the transaction holds or wants. In a deadlock, the one with the fewest gives way. */
+  readonly weight: number;
+};
+export const LockRangesRequest = message<LockRangesRequest>("kvrpcpb.LockRangesRequest", {
+  context: embed(1, Context),
+  start_version: big(2),
+  current_ts: big(3),
+  ranges: many(embed(4, LockedRange)),
+  exclusive: bool(5),
+  release: bool(6),
+  wait_left_ms: u64(7),
+  weight: u64(8),
+});
+
+export type LockRangesResponse = {
+  readonly region_error: errorpb.Error | null;
+  readonly error: KeyError | null;
+  /** It stays the same for as long as the transaction's locks in the region have held without a break. Empty if it has none. */
+  readonly token: string;
+};
+export const LockRangesResponse = message<LockRangesResponse>("kvrpcpb.LockRangesResponse", {
+  region_error: embed(1, errorpb.Error),
+  error: embed(2, KeyError),
+  token: text(3),
 });
 
 export type PessimisticRollbackRequest = {

@@ -42,6 +42,7 @@ export type BatchRequests = {
   readonly BufferBatchGet: kvrpcpb.BufferBatchGetRequest;
   readonly GetHealthFeedback: kvrpcpb.GetHealthFeedbackRequest;
   readonly BroadcastTxnStatus: kvrpcpb.BroadcastTxnStatusRequest;
+  readonly LockRanges: kvrpcpb.LockRangesRequest;
   readonly Empty: BatchCommandsEmptyRequest;
 };
 export type BatchRequest = Choice<BatchRequests>;
@@ -76,6 +77,7 @@ export const BatchRequest = choice<BatchRequests>("tikvpb.BatchCommandsRequest.R
   BufferBatchGet: embed(38, kvrpcpb.BufferBatchGetRequest),
   GetHealthFeedback: embed(39, kvrpcpb.GetHealthFeedbackRequest),
   BroadcastTxnStatus: embed(40, kvrpcpb.BroadcastTxnStatusRequest),
+  LockRanges: embed(200, kvrpcpb.LockRangesRequest),
   Empty: embed(255, BatchCommandsEmptyRequest),
 });
 
@@ -110,6 +112,7 @@ export type BatchResponses = {
   readonly BufferBatchGet: kvrpcpb.BufferBatchGetResponse;
   readonly GetHealthFeedback: kvrpcpb.GetHealthFeedbackResponse;
   readonly BroadcastTxnStatus: kvrpcpb.BroadcastTxnStatusResponse;
+  readonly LockRanges: kvrpcpb.LockRangesResponse;
   readonly Empty: BatchCommandsEmptyResponse;
 };
 export type BatchResponse = Choice<BatchResponses>;
@@ -144,6 +147,7 @@ export const BatchResponse = choice<BatchResponses>("tikvpb.BatchCommandsRespons
   BufferBatchGet: embed(38, kvrpcpb.BufferBatchGetResponse),
   GetHealthFeedback: embed(39, kvrpcpb.GetHealthFeedbackResponse),
   BroadcastTxnStatus: embed(40, kvrpcpb.BroadcastTxnStatusResponse),
+  LockRanges: embed(200, kvrpcpb.LockRangesResponse),
   Empty: embed(255, BatchCommandsEmptyResponse),
 });
 
@@ -171,6 +175,7 @@ export const tikv = service("tikvpb.Tikv", {
   KvPrewrite: unary(kvrpcpb.PrewriteRequest, kvrpcpb.PrewriteResponse),
   KvPessimisticLock: unary(kvrpcpb.PessimisticLockRequest, kvrpcpb.PessimisticLockResponse),
   KVPessimisticRollback: unary(kvrpcpb.PessimisticRollbackRequest, kvrpcpb.PessimisticRollbackResponse),
+  KvLockRanges: unary(kvrpcpb.LockRangesRequest, kvrpcpb.LockRangesResponse),
   KvTxnHeartBeat: unary(kvrpcpb.TxnHeartBeatRequest, kvrpcpb.TxnHeartBeatResponse),
   KvCheckTxnStatus: unary(kvrpcpb.CheckTxnStatusRequest, kvrpcpb.CheckTxnStatusResponse),
   KvCheckSecondaryLocks: unary(kvrpcpb.CheckSecondaryLocksRequest, kvrpcpb.CheckSecondaryLocksResponse),

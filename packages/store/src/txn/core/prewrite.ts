@@ -134,7 +134,10 @@ export function prewrite(options: PrewriteOptions, items: readonly PrewriteItem[
     const value = kind === "put" ? mutation.value : null;
     const shortValue = value !== null && isShort(value) ? value : null;
     if (own !== null && own.kind !== "pessimistic") {
-      if (options.ttlMs > own.ttlMs) changes.putLock(state, { ...own, ttlMs: options.ttlMs });
+      // A commit that has to wait gives up async commit, because readers cannot pass the locks of one.
+      const secondaries = options.secondaries === null && sameBytes(state.userKey, options.primary) ? null : own.secondaries;
+      if (options.ttlMs > own.ttlMs || secondaries !== own.secondaries)
+        changes.putLock(state, { ...own, ttlMs: Math.max(options.ttlMs, own.ttlMs), secondaries });
       continue;
     }
     const requested = own !== null && own.minCommitTs > options.minCommitTs ? own.minCommitTs : options.minCommitTs;

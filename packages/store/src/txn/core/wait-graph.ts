@@ -1,5 +1,5 @@
 /**
- * Who waits for whom. An edge that would close a cycle is not added: its transaction is the one that has to give way.
+ * Who waits for whom. In a cycle the transaction with the least weight gives way, and among equals the one that would close it.
  *
  *   T1 ─key b→ T2 ─key c→ T3      detect(T3 ─key a→ T1): T1 → T2 → T3 → T1 is a cycle
  */
@@ -8,18 +8,23 @@ export interface WaitEdge {
   readonly waitFor: bigint;
   readonly keyHash: bigint;
   readonly key: Uint8Array;
+  /** The work that is lost if the waiter gives way. Default 0. */
+  readonly weight?: number;
 }
+
+export const entryOf = ({ txn, waitFor, key, keyHash }: WaitEdge) => ({ txn, wait_for_txn: waitFor, key, key_hash: keyHash });
 
 export interface Deadlock {
   /** The hash and key of the lock that closes the cycle, which the victim holds. */
   readonly keyHash: bigint;
   readonly key: Uint8Array;
-  /** All edges of the cycle; the last is the one that was asked about. */
+  /** All edges of the cycle; the last is the victim's. */
   readonly chain: readonly WaitEdge[];
 }
 
 interface HeldEdge extends WaitEdge {
   readonly untilMs: number;
+  readonly giveWay: ((deadlock: Deadlock) => void) | undefined;
 }
 
 /** Edges expire, since their clients may be gone. */
@@ -34,19 +39,21 @@ export class WaitGraph {
     return this.#count;
   }
 
-  /** Adds the edge, or returns the cycle that it would close. */
-  detect(edge: WaitEdge, nowMs: number): Deadlock | null {
+  /** Adds the edge, or returns the cycle that it would close. `giveWay` is called if it becomes the victim of a later cycle. */
+  detect(edge: WaitEdge, nowMs: number, giveWay?: (deadlock: Deadlock) => void): Deadlock | null {
     if (edge.txn === edge.waitFor) return null;
-    const path = this.#path(edge.waitFor, edge.txn, nowMs);
-    if (path !== null) {
-      const closing = path.at(-1) as WaitEdge;
-      return { keyHash: closing.keyHash, key: closing.key, chain: [...path, edge] };
+    for (let path = this.#path(edge.waitFor, edge.txn, nowMs); path !== null; path = this.#path(edge.waitFor, edge.txn, nowMs)) {
+      const victim = path.reduce((lightest, each) => (weightOf(each) < weightOf(lightest) ? each : lightest));
+      if (weightOf(edge) <= weightOf(victim)) return deadlockOf([...path, edge]);
+      const after = path.indexOf(victim) + 1;
+      this.remove(victim);
+      victim.giveWay?.(deadlockOf([...path.slice(after), edge, ...path.slice(0, after)]));
     }
     this.remove(edge);
     if (this.#count >= edgesMax) this.#expire(nowMs);
     if (this.#count >= edgesMax) return null; // a deadlock then ends when its locks time out
     const edges = this.#edges.get(edge.txn) ?? [];
-    edges.push({ ...edge, untilMs: nowMs + edgeLifeMs });
+    edges.push({ ...edge, untilMs: nowMs + edgeLifeMs, giveWay });
     this.#edges.set(edge.txn, edges);
     this.#count++;
     return null;
@@ -79,7 +86,7 @@ export class WaitGraph {
   }
 
   /** Edges that lead from a transaction to another one; the first found. */
-  #path(from: bigint, to: bigint, nowMs: number): WaitEdge[] | null {
+  #path(from: bigint, to: bigint, nowMs: number): HeldEdge[] | null {
     const cameBy = new Map<bigint, HeldEdge | null>([[from, null]]);
     const queue = [from];
     for (let txn = queue.shift(); txn !== undefined; txn = queue.shift()) {
@@ -90,7 +97,7 @@ export class WaitGraph {
           queue.push(edge.waitFor);
           continue;
         }
-        const path: WaitEdge[] = [];
+        const path: HeldEdge[] = [];
         for (let step: HeldEdge | null | undefined = edge; step !== null && step !== undefined; step = cameBy.get(step.txn))
           path.unshift(step);
         return path;
@@ -98,4 +105,11 @@ export class WaitGraph {
     }
     return null;
   }
+}
+
+const weightOf = ({ weight = 0 }: WaitEdge) => weight;
+
+function deadlockOf(chain: readonly WaitEdge[]): Deadlock {
+  const { keyHash, key } = chain.at(-2) as WaitEdge;
+  return { keyHash, key, chain };
 }
