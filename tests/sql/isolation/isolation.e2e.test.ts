@@ -1,6 +1,7 @@
 import { nodeWorld } from "@skein/base";
-import { afterAll, beforeAll, expect, test } from "vitest";
+import { afterAll, beforeAll, describe, expect, test } from "vitest";
 import { openSqlCluster, type SqlCluster } from "../../support/sql-cluster.ts";
+import { testRangeLocks } from "./range-locks.ts";
 import { Workload } from "./workload.ts";
 
 const world = nodeWorld();
@@ -30,6 +31,8 @@ test("plain reads allow write skew, and FOR UPDATE prevents it", async () => {
   await first.query("UPDATE doctors SET on_call = 0 WHERE id = 0; COMMIT");
   expect(await waiting).toEqual([{ id: "1" }]);
 });
+
+describe("range locks", () => testRangeLocks((server) => database.connect(server)));
 
 test("two servers keep snapshot isolation during schema changes", async () => {
   await using workload = new Workload(world, database);

@@ -1,8 +1,9 @@
-/** Transfers, audits, counters and schema changes at once, on all SQL servers of a cluster. */
+/** Transfers, audits, counters, predicate reads and schema changes at once, on all SQL servers of a cluster. */
 import { seededRandom, TaskGroup, unlessAborted, type World } from "@skein/base";
 import type { SqlSession } from "@skein/servers";
 import type { SqlCluster } from "../../support/sql-cluster.ts";
 import { findAnomalies, type History, initialBalance, type Transfer } from "./history.ts";
+import { committedSteps, findPhantoms, numbers, type Step as PredicateStep, predicateTables, runPredicates } from "./predicates.ts";
 
 type Step = (session: SqlSession) => Promise<void>;
 
@@ -18,7 +19,6 @@ const stalledMs = 400_000;
 const isRefusal = (error: unknown) => refusals.has((error as { errno: number }).errno);
 const isUnanswered = (error: unknown) =>
   (error as { fatal?: boolean }).fatal === true || (error as { errno: number }).errno === outcomeUnknown;
-const numbers = async (session: SqlSession, query: string) => (await session.query(query)).map((row) => Number(Object.values(row)[0]));
 
 export class Workload implements AsyncDisposable {
   readonly #world: World;
@@ -26,6 +26,7 @@ export class Workload implements AsyncDisposable {
   readonly #random = seededRandom(1);
   readonly #clients = new TaskGroup();
   readonly #history: History = { transfers: [], audits: [], counterReads: [], pointReads: [] };
+  readonly #predicateSteps: PredicateStep[][] = [];
   readonly #increments = counters.map((id) => ({ id, sent: 0, acknowledged: 0 }));
   /** By client. */
   readonly #successes = new Map<string, number>();
@@ -44,6 +45,7 @@ export class Workload implements AsyncDisposable {
     await session.query("CREATE TABLE accounts (id INT PRIMARY KEY, balance INT NOT NULL, KEY by_balance (balance))");
     await session.query(`INSERT INTO accounts VALUES ${accounts.map((id) => `(${id}, ${initialBalance})`).join()}`);
     await session.query("CREATE TABLE ledger (transfer INT, account INT, amount INT, UNIQUE KEY (transfer, account))");
+    await session.query(predicateTables);
     for (const id of counters) {
       const rows = Array.from({ length: id === 0 ? counterRows : 1 }, (_, row) => `(${row + 1}, 0)`);
       await session.query(`CREATE TABLE counter${id} (id INT PRIMARY KEY, n INT); INSERT INTO counter${id} VALUES ${rows.join()}`);
@@ -51,6 +53,7 @@ export class Workload implements AsyncDisposable {
     for (const server of this.#database.cluster.sqlServers.keys()) {
       this.#spawn("transfers", server, (each) => this.#transfer(each));
       this.#spawn("increments", server, (each) => this.#increment(each));
+      this.#spawn("predicates", server, (each) => runPredicates(each, this.#random, this.#predicateSteps));
       this.#spawn("reads", server, (each) => this.#observe(each));
     }
     this.#spawn("schema changes", 0, (each) => this.#changeSchema(each));
@@ -75,8 +78,9 @@ export class Workload implements AsyncDisposable {
     await this.#clients.join();
     await using session = await this.#database.connect();
     await this.#observe(session);
-    await session.query("ADMIN CHECK TABLE accounts, ledger");
-    return findAnomalies(this.#history, new Set(await numbers(session, "SELECT transfer FROM ledger")));
+    await session.query("ADMIN CHECK TABLE accounts, ledger, items");
+    const ledger = new Set(await numbers(session, "SELECT transfer FROM ledger"));
+    return [...findAnomalies(this.#history, ledger), ...findPhantoms(await committedSteps(session, this.#predicateSteps))];
   }
 
   [Symbol.asyncDispose](): Promise<void> {

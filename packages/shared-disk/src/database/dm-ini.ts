@@ -18,7 +18,7 @@ const definitions = {
     max: 3,
     default: 1,
     mustSync: true,
-    description: "1: read committed; 2, 3: one snapshot for each transaction",
+    description: "1: read committed; 2: repeatable read; 3: serializable",
   },
   CTL_BAK_NUM: { min: 1, max: 100, default: 10, description: "copies of dm.ctl to keep" },
   ARCH_INI: { min: 0, max: 1, default: 0, mustSync: true, description: "1: archive the redo log as dmarch.ini says" },

@@ -4,6 +4,7 @@ import { PageStore } from "../latches/page-store.ts";
 import { Mesh } from "../link/mesh.ts";
 import { PageFile } from "../pages/page-file.ts";
 import { purge } from "../transactions/purge.ts";
+import { RangeClaims } from "../transactions/range-claims.ts";
 import { RowLocks } from "../transactions/row-locks.ts";
 import { SharedTransaction } from "../transactions/shared-transaction.ts";
 import { Snapshots } from "../transactions/snapshots.ts";
@@ -67,7 +68,7 @@ function createTools({ world, seqno, addressOf, cacheBytes, archive, halt, langu
     latestMs = Math.max(latestMs, atLeastMs, clock.nowMs());
     return latestMs;
   };
-  return { world, mesh, locks, pages, snapshots: new Snapshots(clock, mesh, pages), nowMs };
+  return { world, mesh, locks, ranges: new RangeClaims(mesh, locks), pages, snapshots: new Snapshots(clock, mesh, pages), nowMs };
 }
 
 function storageOf(tools: Tools): Storage {

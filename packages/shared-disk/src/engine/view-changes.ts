@@ -40,17 +40,19 @@ export class ViewChanges {
   }
 
   async #join({ number, members, joined }: View, signal: AbortSignal): Promise<void> {
-    const { mesh } = this.#tools;
+    const { mesh, ranges } = this.#tools;
     mesh.setMembers(number, members);
+    ranges.enterView(members);
     await this.#meet(2 * number, number, signal);
     if (joined.includes(mesh.seqno)) await this.#resume(signal);
   }
 
   async #recover({ kind, number, members, control, lost }: View, signal: AbortSignal): Promise<void> {
-    const { mesh, pages, locks } = this.#tools;
+    const { mesh, pages, locks, ranges } = this.#tools;
     const suspended = pages.suspend();
     for (const peer of mesh.peers) if (!members.includes(peer)) locks.forgetNode(peer);
     mesh.setMembers(number, members);
+    ranges.enterView(members);
     mesh.interrupt();
     await suspended;
     // Links keep the order, so no request of the old view can follow this barrier.

@@ -70,7 +70,7 @@ async function openService(instance: Instance, spillFolder: string): Promise<Sql
   service.globals.describe({
     hostname: tool.hostName,
     max_connections: String(ini.values.MAX_SESSIONS),
-    transaction_isolation: ini.values.ISOLATION_LEVEL === 1 ? "READ-COMMITTED" : "REPEATABLE-READ",
+    transaction_isolation: ["READ-COMMITTED", "REPEATABLE-READ", "SERIALIZABLE"][ini.values.ISOLATION_LEVEL - 1] as string,
   });
   return service;
 }

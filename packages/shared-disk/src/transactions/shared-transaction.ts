@@ -1,6 +1,6 @@
 /** Writes are buffered, and the commit puts them into the pages in one atomic step. So a crash leaves nothing to roll back. */
-import { assert, unlessAborted } from "@skein/base";
-import { metaSpace } from "@skein/expression";
+import { assert, mergeRanges, type RangeMode, Semaphore, unlessAborted } from "@skein/base";
+import { type KeyRange, metaSpace } from "@skein/expression";
 import {
   type CommitOptions,
   type DuplicateError,
@@ -15,10 +15,10 @@ import {
   WriteBuffer,
 } from "@skein/sql";
 import type { Draft } from "../latches/draft.ts";
-import { keepReserve } from "../tree/space.ts";
-import { seek } from "../tree/tree.ts";
+import { keepReserve, load } from "../tree/space.ts";
+import { firstCells, seek } from "../tree/tree.ts";
 import { valueAt, writeVersion } from "../tree/versions.ts";
-import type { Owner } from "./row-locks.ts";
+import type { Owner, Wait } from "./row-locks.ts";
 import type { Tools } from "./tools.ts";
 import { type ReadView, TreeReader } from "./tree-reader.ts";
 
@@ -32,8 +32,8 @@ const transactionBytesMax = 100 * 1024 * 1024;
 const keysPerStep = 1024;
 
 export class SharedTransaction implements Transaction {
+  readonly options: TransactionOptions;
   readonly #tools: Tools;
-  readonly #options: TransactionOptions;
   readonly #isOptimistic: boolean;
   /** Whether plain reads use an older snapshot than writes. */
   readonly #hasOwnSnapshot: boolean;
@@ -41,6 +41,9 @@ export class SharedTransaction implements Transaction {
   readonly #writes = new WriteBuffer(transactionBytesMax);
   /** An optimistic transaction takes these locks at its commit. */
   readonly #locked = new Set<string>();
+  readonly #lockedRanges: KeyRange[] = [];
+  /** Subqueries run at the same time, but a transaction waits for one lock at a time. */
+  #rangeTurns: Semaphore | undefined;
   /** The stamps of the keys that were read before there was a snapshot, and the redo that they wait for. */
   readonly #peeked = new Map<string, number>();
   #peekedLogged: Promise<void> | undefined;
@@ -55,7 +58,7 @@ export class SharedTransaction implements Transaction {
 
   constructor(tools: Tools, options: TransactionOptions) {
     this.#tools = tools;
-    this.#options = options;
+    this.options = options;
     this.#isOptimistic = options.isOptimistic ?? false;
     this.#hasOwnSnapshot = !this.#isOptimistic && options.isReadCommitted !== true;
     this.#owner = tools.locks.newOwner();
@@ -77,30 +80,51 @@ export class SharedTransaction implements Transaction {
 
   async finishStatement(): Promise<void> {
     if (this.#isOptimistic) return;
-    const keys = this.#writes
-      .since(this.#checked)
-      .filter(({ duplicate }) => duplicate !== null)
-      .map(({ key }) => key);
+    const { locks, ranges } = this.#tools;
+    const owner = this.#owner;
+    const writes = this.#writes.since(this.#checked);
+    const keys = writes.filter(({ duplicate }) => duplicate !== null).map(({ key }) => key);
     if (keys.length > 0) this.#refuseDuplicates(await this.#acquire(keys));
+    const entries = writes.filter(({ key, isKept }) => !isKept && !locks.holds(owner, key)).map(({ key }) => key);
+    if (entries.length > 0) {
+      locks.enlist(owner, entries.length);
+      using places = new DisposableStack();
+      for (const wait = this.#wait(); ranges.blockerOf(owner, entries) !== undefined;) places.use(await ranges.queue(owner, entries, wait));
+      for (const key of entries) owner.entries.push(key);
+    }
     this.#checked = this.savepoint();
   }
 
   snapshot(): Reader {
     const snapshot = this.#hasOwnSnapshot ? () => this.#snapshot() : this.#fixedLatest();
     const hidesOldEntries = this.#hasOwnSnapshot && this.savepoint() > 0;
-    return this.#reader(hidesOldEntries, (isOneKey) => (isOneKey && this.#options.isSingleRead ? Infinity : snapshot()));
+    return this.#reader(hidesOldEntries, (isOneKey) => (isOneKey && this.options.isSingleRead ? Infinity : snapshot()));
   }
 
-  latest(): Reader {
-    return this.#reader(false, this.#fixedLatest());
+  latest(ownWritesBefore?: Savepoint): Reader {
+    return this.#reader(false, this.#fixedLatest(), ownWritesBefore);
   }
 
   async lock(keys: readonly string[], options?: LockOptions): Promise<(string | null)[]> {
     this.#noteLocks(keys);
-    const canPeek = this.#options.isSingleWrite === true && this.#latestLsn === undefined && keys.length <= keysPerStep;
+    const canPeek = this.options.isSingleWrite === true && this.#latestLsn === undefined && keys.length <= keysPerStep;
     if (this.#isOptimistic && !canPeek) return this.latest().getMany(keys);
     const found = await (this.#isOptimistic ? this.#peek(keys) : this.#acquire(keys, options));
     return found.map((newest) => (this.#writes.get(newest.key) ?? newest).value);
+  }
+
+  async lockKeys(keys: readonly string[], options?: LockOptions): Promise<void> {
+    this.#noteLocks(keys);
+    if (!this.#isOptimistic) await this.#acquire(keys, options);
+  }
+
+  async lockRanges(ranges: readonly KeyRange[], mode: RangeMode, options?: LockOptions): Promise<void> {
+    for (const { start, end } of ranges) this.#writes.charge(start.length + end.length);
+    if (this.#isOptimistic) for (const range of ranges) this.#lockedRanges.push(range);
+    else {
+      await this.#acquireRanges(ranges, mode, options);
+      this.#latestLsn = undefined;
+    }
   }
 
   async lockUnchanged(keys: readonly string[], options?: LockOptions): Promise<void> {
@@ -160,6 +184,7 @@ export class SharedTransaction implements Transaction {
   }
 
   async rollback(): Promise<void> {
+    this.#tools.ranges.release(this.#owner);
     this.#tools.locks.release(this.#owner);
     this.#tools.snapshots.release(this);
     // Not even an error may tell of a change that is not durable.
@@ -175,7 +200,7 @@ export class SharedTransaction implements Transaction {
     }
   }
 
-  #reader(hidesOldEntries: boolean, take: ReadView["snapshot"]): Reader {
+  #reader(hidesOldEntries: boolean, take: ReadView["snapshot"], savepoint = this.savepoint()): Reader {
     const { signal } = this.#statement;
     let taken: number | undefined;
     const wait = async (lsn: Promise<number>) => (taken = await unlessAborted(lsn, signal));
@@ -183,7 +208,7 @@ export class SharedTransaction implements Transaction {
       const lsn = take(isOneKey);
       return typeof lsn === "number" ? lsn : (taken ?? wait(lsn));
     };
-    return new TreeReader(this.#tools, { snapshot, writes: this.#writes, savepoint: this.savepoint(), hidesOldEntries, signal });
+    return new TreeReader(this.#tools, { snapshot, writes: this.#writes, savepoint, hidesOldEntries, signal });
   }
 
   #snapshot(): Promise<number> {
@@ -204,7 +229,7 @@ export class SharedTransaction implements Transaction {
 
   async #newSnapshot(): Promise<number> {
     const { snapshots } = this.#tools;
-    const { asOf } = this.#options;
+    const { asOf } = this.options;
     if (asOf !== undefined) {
       snapshots.hold(this, Number(asOf));
       return Number(asOf);
@@ -238,6 +263,35 @@ export class SharedTransaction implements Transaction {
     const changed = found.find(({ key, stamp }) => stamp > startLsn || stamp !== (this.#peeked.get(key) ?? stamp));
     if (changed !== undefined) throw engineErrors.writeConflict(changed.key);
     this.#refuseDuplicates(found);
+    if (this.#lockedRanges.length > 0) await this.#checkRanges(mergeRanges(this.#lockedRanges), startLsn);
+  }
+
+  async #checkRanges(ranges: readonly KeyRange[], startLsn: number): Promise<void> {
+    await this.#acquireRanges(ranges, "shared");
+    const checkLeaf = (draft: Draft, range: KeyRange) => {
+      const { cells, rest } = firstCells(draft, range, false);
+      const changed = cells.find(({ stamp }) => stamp > startLsn);
+      if (changed !== undefined) throw engineErrors.writeConflict(load(draft, changed.key));
+      return rest;
+    };
+    for (const whole of ranges) {
+      for (let rest: KeyRange | null = whole; rest !== null;) {
+        const range: KeyRange = rest;
+        rest = await this.#tools.pages.run((draft) => checkLeaf(draft, range), this.#statement);
+      }
+    }
+  }
+
+  async #acquireRanges(ranges: readonly KeyRange[], mode: RangeMode, options?: LockOptions): Promise<void> {
+    using _turn = await (this.#rangeTurns ??= new Semaphore(1)).acquire();
+    const stored = this.#reader(false, () => Infinity, 0);
+    const hasRow = async (range: KeyRange) => (await Array.fromAsync(stored.pairs(range, { limit: 1 }))).length > 0;
+    await this.#tools.ranges.lock(this.#owner, mode, ranges, hasRow, this.#wait(options));
+  }
+
+  #wait(options?: LockOptions): Wait {
+    const { lockWaitMs = defaultLockWaitMs, signal } = this.#statement;
+    return { deadlineMs: this.#tools.world.clock.monotonicMs() + (options?.waitMs ?? lockWaitMs), signal };
   }
 
   #refuseDuplicates(found: readonly Newest[]): void {
@@ -249,22 +303,26 @@ export class SharedTransaction implements Transaction {
 
   /** A lock is held until its commit is durable, so what is read under one needs no wait for the log. */
   async #acquire(keys: readonly string[], options?: LockOptions): Promise<Newest[]> {
-    const { world, pages, locks } = this.#tools;
-    const { lockWaitMs = defaultLockWaitMs, signal } = this.#statement;
+    const { pages, locks, ranges } = this.#tools;
+    const owner = this.#owner;
     const found: Newest[] = [];
-    let deadlineMs: number | undefined;
-    while (found.length < keys.length) {
-      const part = keys.slice(found.length, found.length + keysPerStep);
-      const step = (draft: Draft) => ({
-        newest: draft.map(part, (key) => newestOf(draft, key)),
-        holder: locks.take(this.#owner, part.toSorted()),
-      });
-      const { newest, holder } = await pages.run(step, { isPeek: true, signal });
-      if (holder === undefined) found.push(...newest);
-      else {
-        deadlineMs ??= world.clock.monotonicMs() + (options?.waitMs ?? lockWaitMs);
-        await locks.waitFor(this.#owner, holder, deadlineMs, signal);
+    let wait: Wait | undefined;
+    let place: Disposable | undefined;
+    locks.enlist(owner, keys.length);
+    try {
+      while (found.length < keys.length) {
+        const part = keys.slice(found.length, found.length + keysPerStep);
+        const step = (draft: Draft) => ({
+          newest: draft.map(part, (key) => newestOf(draft, key)),
+          holder: ranges.blockerOf(owner, part) ?? locks.take(owner, part.toSorted()),
+        });
+        const { newest, holder } = await pages.run(step, { isPeek: true, signal: this.#statement.signal });
+        if (holder === undefined) found.push(...newest);
+        else if (typeof holder === "number") place = await ranges.queue(owner, part, (wait ??= this.#wait(options)));
+        else await locks.waitFor(owner, holder.id, () => locks.isHolding(holder), (wait ??= this.#wait(options)));
       }
+    } finally {
+      place?.[Symbol.dispose]();
     }
     const latestLsn = (await this.#latestLsn) ?? Infinity;
     if (found.some(({ stamp }) => stamp > latestLsn)) this.#latestLsn = undefined;

@@ -1,6 +1,7 @@
 import type { World } from "@skein/base";
 import type { PageStore } from "../latches/page-store.ts";
 import type { Mesh } from "../link/mesh.ts";
+import type { RangeClaims } from "./range-claims.ts";
 import type { RowLocks } from "./row-locks.ts";
 import type { Snapshots } from "./snapshots.ts";
 
@@ -10,6 +11,7 @@ export interface Tools {
   readonly mesh: Mesh;
   readonly pages: PageStore;
   readonly locks: RowLocks;
+  readonly ranges: RangeClaims;
   readonly snapshots: Snapshots;
   /** The wall clock, which never goes back and can be pushed forward. */
   readonly nowMs: (atLeastMs?: number) => number;

@@ -12,6 +12,8 @@ export interface Settings {
   /** Replaces the character set of the current database as that of loaded files. */
   readonly databaseCharset?: string | undefined;
   readonly autocommit: boolean;
+  /** The session's own isolation level is this or lower. */
+  readonly isReadCommitted: boolean;
   readonly foreignKeyChecks: boolean;
   readonly autoIncrementIncrement: number;
   readonly autoIncrementOffset: number;

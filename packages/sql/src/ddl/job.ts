@@ -44,6 +44,8 @@ export interface SelectStep {
   readonly target: TableEntry;
   readonly sql: string;
   readonly database: string | null;
+  /** The query then reads a snapshot and takes no locks. */
+  readonly isReadCommitted?: boolean;
 }
 
 /** Fails if a query finds a row in the table as it is about to be. */

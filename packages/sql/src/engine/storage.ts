@@ -2,6 +2,7 @@
  * Ordered, transactional keys. Keys and values are ByteStrings, so `<` and `Map` work on them. A key begins with the prefix of its key
  * space: `recordSpace(table)`, `indexSpace(table, index)` or `metaSpace`. Failures are SqlErrors (see errors.ts).
  */
+import type { RangeMode } from "@skein/base";
 import type { EvalContext, KeyRange, KeySpace, Pair, ScanProgram, Value } from "@skein/expression";
 import type { ByteString } from "@skein/mysql";
 
@@ -21,6 +22,8 @@ export interface TransactionOptions {
   readonly isOptimistic?: boolean;
   /** Every statement gets its own snapshot. Ignored by optimistic transactions. Default false. */
   readonly isReadCommitted?: boolean;
+  /** Plain reads take shared locks. That is up to the caller: an engine ignores it. Default false. */
+  readonly isSerializable?: boolean;
   /** A promise that the transaction reads one key, once, and writes nothing. It then needs no snapshot. */
   readonly isSingleRead?: boolean;
   /** A promise that the transaction is one statement that returns no rows. Its locks may then read newer values than its snapshot's. */
@@ -56,6 +59,7 @@ export type Savepoint = number;
 export type DuplicateError = (key: ByteString, value: ByteString) => Error;
 
 export interface Transaction {
+  readonly options: TransactionOptions;
   /** Fixes the snapshot now instead of at the first read. */
   takeSnapshot(): Promise<void>;
   /** Call before every statement and every retry of one: `latest` moves forward. Returns the point that undoes the statement. */
@@ -66,10 +70,23 @@ export interface Transaction {
   /** For plain reads: the snapshot, and the writes that this transaction made before this call. */
   snapshot(): Reader;
   /** For writes and locking reads: like `snapshot`, but as of this statement and its locks, unless the transaction is optimistic. */
-  latest(): Reader;
+  latest(ownWritesBefore?: Savepoint): Reader;
 
   /** Locks keys, present or not, until the transaction ends. Returns their current values in order, own writes included. */
   lock(keys: readonly ByteString[], options?: LockOptions): Promise<(ByteString | null)[]>;
+  /** Like `lock`, without the values. */
+  lockKeys(keys: readonly ByteString[], options?: LockOptions): Promise<void>;
+  /**
+   * Waits for those who have locked keys in the ranges, and keeps others from locking or writing any until the transaction ends. An
+   * exclusive lock also excludes other range locks from its rows, but not from the gaps between them. The ranges are ascending, disjoint
+   * and not empty. An optimistic transaction takes no lock, and its commit fails if they have changed.
+   *
+   * A write without a lock of its own waits in `finishStatement` or in `commit`. An engine that may lose range locks fails the holder's
+   * commit with `deadlock` if somebody has written there meanwhile.
+   */
+  lockRanges(ranges: readonly KeyRange[], mode: RangeMode, options?: LockOptions): Promise<void>;
+  /** Of such an engine: rejects with `deadlock` now if that has happened. */
+  confirmRanges?(): Promise<void>;
   /**
    * Locks keys that were read through `latest`. Rejects with `staleRead` if one may have changed since; the locks are kept, and the
    * statement must be undone and run again.

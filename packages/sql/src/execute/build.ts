@@ -6,6 +6,7 @@ import { buildAggregate } from "./aggregate.ts";
 import type { Rows } from "./batches.ts";
 import { buildJoin } from "./join.ts";
 import { buildLock } from "./lock.ts";
+import { LockingReads } from "./locking-reads.ts";
 import { type Builder, ExpressionCompiler, type Layout, type Operator } from "./operator.ts";
 import { buildRecursive } from "./recursive.ts";
 import { buildFetch, buildScan } from "./scan.ts";
@@ -38,16 +39,21 @@ export function compileQuery(query: QueryPlan, observe = (operator: Operator, _p
   });
   const open = buildBranch(query, builderFor([]));
   const sources = nodesOf(query.input).flatMap((node) => (node.kind === "scan" && node.lock === undefined ? node.source : []));
-  const readsSnapshot = sources.some((source) => !source.readsLatest);
-  const readsLatest = sources.some((source) => source.readsLatest);
-  return (parameters, context, workspace) =>
-    open({
+  const readsSnapshot = sources.some((source) => source.lock === undefined);
+  const readsLatest = sources.some((source) => source.lock !== undefined);
+  return (parameters, context, workspace) => {
+    const { transaction } = context;
+    const { isReadCommitted = false, isSerializable = false } = transaction.options;
+    return open({
       context,
       workspace,
       evaluation: context.evaluation.parameters === parameters ? context.evaluation : { ...context.evaluation, parameters },
-      snapshot: readsSnapshot ? context.transaction.snapshot() : undefined,
-      latest: readsLatest ? context.transaction.latest() : undefined,
+      snapshot: readsSnapshot && !isSerializable ? transaction.snapshot() : undefined,
+      latest: readsLatest ? transaction.latest() : undefined,
+      lockingReads: (readsLatest && !isReadCommitted) || isSerializable ? new LockingReads(transaction) : undefined,
+      savepoint: transaction.savepoint(),
     });
+  };
 }
 
 function buildOperator(node: Plan, builder: Builder): Operator {

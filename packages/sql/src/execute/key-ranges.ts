@@ -1,4 +1,5 @@
 /** Turns the searches of a scan into keys and ranges, once the values of parameters and outer rows are known. */
+import { intersectRanges, mergeRanges } from "@skein/base";
 import {
   characterPrefix,
   type EvalContext,
@@ -68,7 +69,7 @@ export function compileSearches({ source: { table }, key, searches }: ScanNode, 
       for (const row of rows)
         for (const { prefixes, bounds } of compiled)
           for (const prefix of prefixes(row, context))
-            ranges.push(bounds.reduce((range, bound) => intersect(range, bound(prefix, row, context)), prefixRange(prefix)));
+            ranges.push(bounds.reduce((range, bound) => intersectRanges(range, bound(prefix, row, context)), prefixRange(prefix)));
       return mergeRanges(ranges);
     },
   };
@@ -139,19 +140,4 @@ function compileLike(pattern: Evaluator, { column: { type }, prefixLength, encod
     const stored = prefixLength === undefined ? literal : characterPrefix(literal, type, prefixLength);
     return prefixRange(prefix + flag + sortKeyPrefix(type, stored));
   };
-}
-
-const intersect = (a: KeyRange, b: KeyRange): KeyRange => ({
-  start: a.start > b.start ? a.start : b.start,
-  end: a.end < b.end ? a.end : b.end,
-});
-
-function mergeRanges(ranges: readonly KeyRange[]): KeyRange[] {
-  const merged: KeyRange[] = [];
-  for (const range of ranges.filter(({ start, end }) => start < end).sort((a, b) => (a.start < b.start ? -1 : Number(a.start > b.start)))) {
-    const last = merged.at(-1);
-    if (last === undefined || range.start > last.end) merged.push(range);
-    else if (range.end > last.end) merged[merged.length - 1] = { start: last.start, end: range.end };
-  }
-  return merged;
 }

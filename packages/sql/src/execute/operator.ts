@@ -16,12 +16,13 @@ import {
   type Value,
 } from "@skein/expression";
 import type { StatementContext } from "../context/context.ts";
-import type { Reader } from "../engine/storage.ts";
+import type { Reader, Savepoint } from "../engine/storage.ts";
 import { planErrors } from "../plan/errors.ts";
 import { allOf, type ColumnId, substitute } from "../plan/expressions.ts";
 import type { RowLimit } from "../plan/nodes.ts";
 import type { Plan } from "../plan/plan.ts";
 import type { Batch, Rows } from "./batches.ts";
+import type { LockingReads } from "./locking-reads.ts";
 import type { CompareRows } from "./sorter.ts";
 import type { Workspace } from "./workspace.ts";
 
@@ -41,6 +42,10 @@ export interface Run {
   /** Taken before the statement writes, and only if the plan uses them. */
   readonly snapshot: Reader | undefined;
   readonly latest: Reader | undefined;
+  /** Unless the isolation level is READ COMMITTED. */
+  readonly lockingReads: LockingReads | undefined;
+  /** The writes that the statement sees. */
+  readonly savepoint: Savepoint;
   /** Within the right side of an index join: the left rows. */
   readonly lookupRows?: Batch;
   /** Within a subquery that runs for each row. */

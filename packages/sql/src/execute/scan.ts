@@ -1,14 +1,14 @@
 /** The operators that read from the storage. */
 import { handleColumnId, type Row, recordSpace, rowDecoder, type ScanProgram, type StoredColumn, type Value } from "@skein/expression";
 import type { ByteString } from "@skein/mysql";
-import type { Reader } from "../engine/storage.ts";
+import type { Reader, ScanRequest } from "../engine/storage.ts";
 import { allOf, columnsIn } from "../plan/expressions.ts";
 import { indexesOf, outputsOf, type TableNode } from "../plan/logical.ts";
 import type { FetchNode, ScanNode } from "../plan/plan.ts";
 import { type Batch, batchRowsMax, type Rows } from "./batches.ts";
 import { executeErrors } from "./errors.ts";
 import { compileSearches } from "./key-ranges.ts";
-import { locking } from "./lock.ts";
+import { LockingReads, locking, sharedLock } from "./locking-reads.ts";
 import { type Builder, compileRowsNeeded, type Layout, type Operator, type Run } from "./operator.ts";
 
 type Stored = readonly (ByteString | null)[];
@@ -17,7 +17,15 @@ const withoutLookup: readonly Row[] = [[]];
 const firstGetCount = 128;
 const getBytesMax = 4 * 1024 * 1024;
 
-const readerOf = (source: TableNode, run: Run): Reader => (source.readsLatest ? run.latest : run.snapshot) as Reader;
+/** Under SERIALIZABLE there is no snapshot. SKIP LOCKED returns no repeatable result, so it locks only the rows that it returns. */
+function readerOf({ lock }: TableNode, { snapshot, latest, lockingReads }: Run, stopsEarly = false): Pick<Reader, "getMany" | "scan"> {
+  if (lock === undefined && snapshot !== undefined) return snapshot;
+  if (lockingReads === undefined || lock?.wait === "skipLocked") return latest as Reader;
+  return {
+    getMany: (keys) => lockingReads.getMany(keys, lock ?? sharedLock),
+    scan: (request: ScanRequest) => lockingReads.scan(request, lock ?? sharedLock, stopsEarly),
+  };
+}
 
 export function buildScan(node: ScanNode, builder: Builder): Operator {
   const { expressions, lookupLayout } = builder;
@@ -43,7 +51,9 @@ export function buildScan(node: ScanNode, builder: Builder): Operator {
       if (ranges.length === 0) return;
       const limit = rowsNeeded(run.evaluation);
       const request = { ranges, reverse: node.reverse, program, inputs: run.evaluation };
-      for await (const batch of readerOf(node.source, run).scan(Number.isSafeInteger(limit) ? { ...request, limit } : request)) {
+      for await (const batch of readerOf(node.source, run, node.stopsEarly).scan(
+        Number.isSafeInteger(limit) ? { ...request, limit } : request,
+      )) {
         await run.workspace.pause();
         yield batch;
       }
@@ -87,14 +97,18 @@ function pointReader(
     }
     return rows;
   };
+  const read = (keys: readonly ByteString[], run: Run): Promise<Stored> => {
+    const { transaction } = run.context;
+    if (lock === undefined) return readerOf(source, run).getMany(keys);
+    if (source.lock?.mode === "shared") return new LockingReads(transaction).getMany(keys, source.lock);
+    return locking(lock, (options) => transaction.lock(keys, options));
+  };
   return async function* (keys, run) {
     if (reverse) keys.reverse();
     // Locks are all taken at once: a later call would see what the statement has written in the meantime.
     for (let at = 0, count = lock === undefined ? firstGetCount : keys.length; at < keys.length;) {
       const some = keys.slice(at, at + count);
-      const values = await (lock === undefined
-        ? readerOf(source, run).getMany(some)
-        : locking(lock, (options) => run.context.transaction.lock(some, options)));
+      const values = await read(some, run);
       const rows = rowsOf(some, values, run);
       if (rows.length > 0) yield rows;
       at += count;
@@ -128,6 +142,8 @@ export function buildFetch({ input: plan, source, index, columns }: FetchNode, b
         while (waiting.length > 0) {
           const keys = waiting.splice(0, count);
           const values = await readerOf(source, run).getMany(keys);
+          // A lost lock must not be reported as a damaged index.
+          if (values.includes(null)) await run.context.transaction.confirmRanges?.();
           yield keys.map((key, at) => rowOf(key, values[at] ?? null));
           count = nextGetCount(count, values);
         }

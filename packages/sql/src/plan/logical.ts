@@ -37,8 +37,8 @@ export interface TableNode {
   readonly keys: readonly Index[];
   /** One of `keys` must be used. */
   readonly isKeyForced: boolean;
-  /** Reads current rows instead of the transaction's snapshot. */
-  readonly readsLatest: boolean;
+  /** Reads current rows instead of the transaction's snapshot. Except under READ COMMITTED, it locks the ranges that it reads. */
+  readonly lock: Node.ReadLock | undefined;
 }
 
 export interface JoinNode extends Node.JoinOf<Logical> {

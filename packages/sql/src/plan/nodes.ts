@@ -2,6 +2,7 @@
  * The nodes that mean the same before optimization (`Logical`) and after it (`Plan`). A node may use a column that its input does not
  * have. That is an outer value: a surrounding `apply` or `let` supplies it, and it is constant while the node runs.
  */
+import type { RangeMode } from "@skein/base";
 import type { Aggregate, ColumnExpression, Expression, Row } from "@skein/expression";
 import type { Ast } from "@skein/mysql";
 import type { Table } from "../catalog/table.ts";
@@ -180,11 +181,15 @@ export interface LetNode<Input> {
   readonly columns: readonly ColumnExpression[];
 }
 
-export interface LockNode<Input> {
+export interface ReadLock {
+  readonly mode: RangeMode;
+  readonly wait: Ast.Locking["wait"];
+}
+
+export interface LockNode<Input> extends ReadLock {
   readonly kind: "lock";
   readonly input: Input;
   readonly targets: readonly { readonly table: Table; readonly handle: ColumnExpression }[];
-  readonly wait: Ast.Locking["wait"];
   /** A subquery may have read the same rows, so the statement cannot simply continue with newer versions of them. */
   readonly mustBeUnchanged?: boolean;
 }

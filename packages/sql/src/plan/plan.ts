@@ -1,7 +1,7 @@
 /** How a query runs. A plan is immutable and holds no parameter values, so sessions share it. */
 import type { ColumnExpression, Expression } from "@skein/expression";
 import type { Index } from "../catalog/table.ts";
-import type { TableNode } from "./logical.ts";
+import { nodesOf, type TableNode } from "./logical.ts";
 import type * as Node from "./nodes.ts";
 
 export interface QueryPlan extends Node.Branch<Plan> {
@@ -68,6 +68,8 @@ export interface ScanNode {
   readonly conditions: readonly Expression[];
   readonly columns: readonly ColumnExpression[];
   readonly limit?: Node.RowLimit | undefined;
+  /** A limit further up may end the reading. */
+  readonly stopsEarly?: boolean;
   /** Returns keys and partial states for the aggregate above, instead of `columns`. */
   readonly grouping?: Node.Grouping;
   /** Point reads of records only: locks and reads them in one step. */
@@ -110,6 +112,10 @@ export interface HashJoinNode extends Node.JoinOf<Plan> {
 
 export const isRecordGet = (plan: Plan): plan is ScanNode =>
   plan.kind === "scan" && plan.isPoint && plan.key === plan.source.table.primaryKey;
+
+/** Whether it locks more than single keys, unless the isolation level is READ COMMITTED. */
+export const locksRanges = ({ input }: QueryPlan): boolean =>
+  nodesOf(input).some((node) => node.kind === "scan" && !node.isPoint && node.source.lock !== undefined);
 
 export const hasOneKey = ({ searches }: ScanNode): boolean =>
   searches.length === 1 && searches.every(({ equalities }) => equalities.every(({ values }) => values.length === 1));

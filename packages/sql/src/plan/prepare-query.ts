@@ -21,7 +21,7 @@ export interface PreparedQuery {
 }
 
 export interface QueryOptions {
-  /** For a query inside a write: reads current rows instead of the transaction's snapshot. */
+  /** For a query inside a write: reads current rows instead of the transaction's snapshot, with shared locks. */
   readonly readsLatest?: boolean;
 }
 
@@ -54,5 +54,5 @@ export function prepareRelation(relation: Relation, { planning, statement }: Env
 
 function isSingleRead(plan: Plan): boolean {
   if (plan.kind === "compute" || plan.kind === "limit") return isSingleRead(plan.input);
-  return isRecordGet(plan) && hasOneKey(plan) && !plan.source.readsLatest;
+  return isRecordGet(plan) && hasOneKey(plan) && plan.source.lock === undefined;
 }

@@ -43,7 +43,7 @@ export interface TargetTable {
 
 export function planTargetRows(request: TargetRequest, planning: PlanningContext): TargetRows {
   const block = new Block(withCommonTables(request.with, startBinding(planning, true)));
-  const source = bindFrom(request.from, block, { defersPrivileges: true });
+  const source = bindFrom(request.from, block, { defersPrivileges: true, isChanged: true });
   const matching = block.where(source, request.where, block.site(source.fields, "where clause"));
   const order = bindOrder(request.orderBy, [], block.site(source.fields, "order clause"));
   const chosen = limited(sorted(block.steps.provide(matching, expressionsOf(order)), order), block.limit(request.limit));
@@ -59,7 +59,14 @@ export function planTargetRows(request: TargetRequest, planning: PlanningContext
   const fields = row.map((expression) => ({ name: "", expression }));
   const hasLateralTable = nodesOf(source.node).some(({ kind }) => kind === "apply");
   const relation = block.finish(
-    { kind: "lock", input: chosen, targets: source.tables, wait: "wait", mustBeUnchanged: !block.steps.isEmpty || hasLateralTable },
+    {
+      kind: "lock",
+      input: chosen,
+      targets: source.tables,
+      mode: "exclusive",
+      wait: "wait",
+      mustBeUnchanged: !block.steps.isEmpty || hasLateralTable,
+    },
     fields,
   );
 

@@ -12,7 +12,7 @@ test.each(["UPDATE t SET n = n + 1 WHERE n >= 0", "BEGIN; UPDATE t SET n = n + 1
     const root = await database.connect();
     await root.execute(table);
     const sessions = await Promise.all(Array.from({ length: 20 }, () => database.connect()));
-    await Promise.all(sessions.map((session) => session.execute(sql)));
+    await Promise.all(sessions.map((session) => session.execute(`SET transaction_isolation = 'READ-COMMITTED'; ${sql}`)));
     expect(await root.query("SELECT n FROM t")).toEqual([["20"], ["20"]]);
     expect(database.service.statistics.retries).toBeGreaterThan(0);
   },

@@ -6,6 +6,7 @@ import type { PlanningContext } from "../context/context.ts";
 import { textResult } from "../context/result.ts";
 import { explain } from "../execute/explain.ts";
 import { runQuery } from "../execute/run-query.ts";
+import { locksRanges } from "../plan/plan.ts";
 import { type PreparedQuery, prepareQuery } from "../plan/prepare-query.ts";
 import { prepareWrite, runWrite } from "../write/write.ts";
 import type { Plan, Request, Runnable } from "./request.ts";
@@ -85,7 +86,14 @@ function prepare(state: SessionState, statement: PlannedStatement, planning: Pla
     case "delete":
     case "loadData": {
       const prepared = prepareWrite(statement, planning);
-      return { columns: [], effect: "write", changedTables: prepared.changedTables, run: (context) => runWrite(prepared, context) };
+      const { plan, changedTables } = prepared;
+      return {
+        columns: [],
+        effect: "write",
+        changedTables,
+        locksRanges: plan !== undefined && locksRanges(plan),
+        run: (context) => runWrite(prepared, context),
+      };
     }
   }
 }

@@ -33,6 +33,8 @@ export interface Runnable {
   /** `singleRead`: reads one key. `lock`: a locking read. */
   readonly effect: "singleRead" | "read" | "lock" | "write";
   readonly changedTables?: readonly Table[];
+  /** Of a write: it reads more than single keys. */
+  readonly locksRanges?: boolean;
   run(context: StatementContext): StatementResult | Promise<StatementResult>;
 }
 

@@ -21,12 +21,15 @@ const withoutTables: TransactionTraits = { isReadOnly: true, position: null };
 export async function runInTransaction(state: SessionState, request: Request, sink: RowSink): Promise<OkResult> {
   const restore = checkpoint(state);
   let retries = 0;
+  let traits: TransactionTraits | undefined;
   for (;;) {
     const context = contextOf(state, request);
     const plan = planOf(state, request, context);
     if (plan.tables.length > 0) state.service.engine.extension.admit?.(plan.effect === "write" ? "write" : "read");
     const shared = plan.tables.length === 0 ? state.transaction : joinTransaction(state);
-    const transaction = shared ?? new SessionTransaction(state.service, autocommitTraits(state, plan, retries));
+    const usesTables = plan.tables.length > 0 || plan.effect === "write";
+    const ownTraits = () => (usesTables ? autocommitTraits((traits ??= takeTraits(state)), plan, retries) : withoutTables);
+    const transaction = shared ?? new SessionTransaction(state.service, ownTraits());
     try {
       if (plan.effect === "write" || (plan.effect === "lock" && plan.tables.length > 0)) requireWritable(transaction.traits);
       const lock = state.service.catalog.tableLocks.obstacle(state.peer.id, plan.uses, transaction.hold);
@@ -48,17 +51,16 @@ export async function runInTransaction(state: SessionState, request: Request, si
   }
 }
 
-/** A write first tries without locks, which takes one round trip. After a conflict it queues for them. */
-function autocommitTraits(state: SessionState, { effect, tables }: Plan, retries: number): TransactionTraits {
-  if (tables.length === 0 && effect !== "write") return withoutTables;
-  const { isReadOnly, position } = takeTraits(state);
-  const sessionId = state.peer.id;
+/**
+ * A write of single keys first tries without locks, which takes one round trip. After a conflict it queues for them. A plain read needs
+ * no locks even under SERIALIZABLE, since it is all that its transaction does.
+ */
+function autocommitTraits(traits: TransactionTraits, { effect, locksRanges = false }: Plan, retries: number): TransactionTraits {
   const isSingleWrite = effect === "write";
   return {
-    isReadOnly,
-    position,
-    sessionId,
-    isOptimistic: isSingleWrite && retries === 0,
+    ...traits,
+    isSerializable: false,
+    isOptimistic: isSingleWrite && retries === 0 && (traits.isReadCommitted === true || !locksRanges),
     isSingleRead: effect === "singleRead",
     isSingleWrite,
   };

@@ -8,10 +8,10 @@ import type { Activity, Login, Peer } from "./activity.ts";
 import { Diagnostics } from "./diagnostics.ts";
 import { NamedLocks } from "./named-locks.ts";
 import { PreparedStatements } from "./prepared-statements.ts";
-import type { SessionTransaction, TransactionTraits } from "./session-transaction.ts";
+import type { SessionTransaction } from "./session-transaction.ts";
 import type { SnapshotPosition } from "./snapshot-positions.ts";
 import type { SqlService } from "./sql-service.ts";
-import { serverVersion } from "./variables/definitions.ts";
+import { serverVersion, type VariableName } from "./variables/definitions.ts";
 import { SessionVariables } from "./variables/session-variables.ts";
 import { UserVariables } from "./variables/user-variables.ts";
 
@@ -29,7 +29,7 @@ export class SessionState implements Activity {
   /** Spans statements; one that autocommit starts and ends is not kept here. */
   transaction: SessionTransaction | null = null;
   /** From SET TRANSACTION. */
-  nextTraits: Partial<TransactionTraits> | null = null;
+  nextTraits: ReadonlyMap<VariableName, string> | null = null;
   /** From tidb_snapshot. */
   position: SnapshotPosition | null = null;
 

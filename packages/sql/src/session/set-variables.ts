@@ -11,7 +11,10 @@ import { definitions, type VariableName, variableNamed } from "./variables/defin
 import type { Assignment } from "./variables/global-variables.ts";
 
 type Scope = "global" | "session";
-type Assignments = Record<Scope, Assignment[]>;
+/** `next` lasts for one transaction. */
+type Assignments = Record<Scope | "next", Assignment[]>;
+
+const transactionVariables: readonly VariableName[] = ["transaction_isolation", "transaction_read_only"];
 
 export async function setVariables(state: SessionState, request: Request, items: readonly Ast.SetItem[]): Promise<void> {
   const expressions: Ast.Expression[] = items.flatMap((item) =>
@@ -19,7 +22,7 @@ export async function setVariables(state: SessionState, request: Request, items:
   );
   const results = await evaluate(state, request, expressions);
   const values = new Map(expressions.map((expression, index) => [expression, results[index]]));
-  const assignments: Assignments = { global: [], session: [] };
+  const assignments: Assignments = { global: [], session: [], next: [] };
   const userValues: [string, ConstantExpression][] = [];
   for (const item of items) {
     if (item.kind !== "variable") {
@@ -29,8 +32,9 @@ export async function setVariables(state: SessionState, request: Request, items:
     const { variable } = item;
     const value = values.get(item.value);
     if (variable.kind === "systemVariable") {
-      const scope = variable.scope ?? "session";
-      assignments[scope].push(...checked(state, scope, variableNamed(variable.name), value && textOf(state, value)));
+      const name = variableNamed(variable.name);
+      const scope = variable.scope ?? (transactionVariables.includes(name) ? "next" : "session");
+      assignments[scope].push(...checked(state, variable.scope ?? "session", name, value && textOf(state, value)));
     } else if (value === undefined) throw sessionErrors.wrongValue(`@${variable.name}`, "DEFAULT");
     else userValues.push([variable.name, value]);
   }
@@ -46,13 +50,7 @@ export async function setTransaction(
     ...(isolation === undefined ? [] : checked(state, scope ?? "session", "transaction_isolation", isolation)),
     ...(readOnly === undefined ? [] : checked(state, scope ?? "session", "transaction_read_only", String(readOnly))),
   ];
-  if (scope !== undefined) return assign(state, { global: [], session: [], [scope]: assignments });
-  if (state.isInTransaction) throw sessionErrors.inTransaction();
-  state.nextTraits = {
-    ...state.nextTraits,
-    ...(isolation !== undefined && { isReadCommitted: isolation !== "REPEATABLE-READ" }),
-    ...(readOnly !== undefined && { isReadOnly: readOnly }),
-  };
+  await assign(state, { global: [], session: [], next: [], [scope ?? "next"]: assignments });
 }
 
 /** `given` is undefined for DEFAULT. */
@@ -93,8 +91,12 @@ function charsetAssignments(state: SessionState, item: Exclude<Ast.SetItem, { ki
   ];
 }
 
-async function assign(state: SessionState, { global, session }: Assignments): Promise<void> {
+async function assign(state: SessionState, { global, session, next }: Assignments): Promise<void> {
   const { service, variables } = state;
+  if (next.length > 0) {
+    if (state.isInTransaction) throw sessionErrors.inTransaction();
+    state.nextTraits = new Map([...(state.nextTraits ?? []), ...next]);
+  }
   if (global.length > 0) await service.globals.store(global);
   for (const [name, value] of session) {
     if (name === "autocommit" && value === "ON" && !variables.isOn(name)) await endTransaction(state, "commit");
@@ -103,6 +105,8 @@ async function assign(state: SessionState, { global, session }: Assignments): Pr
       await endTransaction(state, "commit");
       state.position = service.snapshots.find(value);
     }
+    if (state.nextTraits?.has(name) && !next.some(([other]) => other === name))
+      state.nextTraits = new Map([...state.nextTraits, [name, value]]);
     variables.set(name, value);
   }
 }

@@ -8,10 +8,12 @@ import { SessionTransaction, type TransactionTraits } from "./session-transactio
 export function takeTraits(state: SessionState): TransactionTraits {
   const { variables, nextTraits, position } = state;
   state.nextTraits = null;
+  const isolation = nextTraits?.get("transaction_isolation") ?? variables.get("transaction_isolation");
   return {
     isOptimistic: variables.get("tidb_txn_mode") === "optimistic",
-    isReadCommitted: nextTraits?.isReadCommitted ?? variables.get("transaction_isolation") !== "REPEATABLE-READ",
-    isReadOnly: nextTraits?.isReadOnly ?? variables.isOn("transaction_read_only"),
+    isReadCommitted: isolation.startsWith("READ-"),
+    isSerializable: isolation === "SERIALIZABLE",
+    isReadOnly: (nextTraits?.get("transaction_read_only") ?? variables.get("transaction_read_only")) === "ON",
     position,
     sessionId: state.peer.id,
   };

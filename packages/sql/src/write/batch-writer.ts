@@ -25,12 +25,11 @@ export class BatchWriter {
 
   /** Takes the locks of many changes in one round trip. */
   lockFor(changes: readonly RowChange[]): Promise<void> {
-    return this.locked.lock(
-      changes.flatMap((change) => {
-        const links = this.#linksOf(change);
-        return links === undefined ? contestedKeys(change) : [...contestedKeys(change), ...parentKeys(links, change)];
-      }),
-    );
+    const parents = changes.flatMap((change) => {
+      const links = this.#linksOf(change);
+      return links === undefined ? [] : parentKeys(links, change);
+    });
+    return this.locked.lock(changes.flatMap(contestedKeys), parents);
   }
 
   async conflictOf(change: RowChange): Promise<Conflict | undefined> {

@@ -1,6 +1,6 @@
 /**
- * Foreign keys are checked row by row, as in InnoDB. A child locks the key of its parent, and a parent is locked before its children are
- * looked up, so two transactions cannot add a child and remove its parent at the same time.
+ * Foreign keys are checked row by row, as in InnoDB. A child takes a shared lock on the key of its parent, and a parent locks the
+ * range of its children, at every isolation level. So two transactions cannot add a child and remove its parent at the same time.
  */
 import { assert } from "@skein/base";
 import { characterPrefix, prefixRange, type Row, type Value } from "@skein/expression";
@@ -8,6 +8,7 @@ import { type ByteString, quoteIdentifier, quoteTable } from "@skein/mysql";
 import type { Reference } from "../catalog/schema.ts";
 import { type Column, type Index, keyStartingWith, type Table } from "../catalog/table.ts";
 import type { StatementContext } from "../context/context.ts";
+import { LockingReads, sharedLock } from "../execute/locking-reads.ts";
 import { writeErrors } from "./errors.ts";
 import type { LockedKeys } from "./locked-keys.ts";
 import type { RowChange } from "./row-change.ts";
@@ -88,24 +89,21 @@ export async function checkParents({ toParents }: Links, change: RowChange, lock
   for (const { reference, child, parent } of toParents) {
     const values = differingKey(child, change.after, change.before);
     if (values === undefined) continue;
-    if (parent === undefined || !(await lockAnyRow(parent, values, locked, context))) throw writeErrors.noParentRow(describe(reference));
+    if (parent === undefined || !(await hasRow(parent, values, locked, context))) throw writeErrors.noParentRow(describe(reference));
   }
 }
 
-async function lockAnyRow(side: Side, values: Row, locked: LockedKeys, context: StatementContext): Promise<boolean> {
-  if (isWholeKey(side)) return (await locked.lockAndGet(keyAt(side, values))) !== null;
-  for await (const keys of recordKeysWith(side, values, context)) {
-    for (const key of keys) if ((await lockIfMatching(side, values, key, locked)) !== undefined) return true;
+async function hasRow(side: Side, values: Row, locked: LockedKeys, { transaction, evaluation }: StatementContext): Promise<boolean> {
+  const key = keyAt(side, values);
+  if (isWholeKey(side)) {
+    await locked.lock([], [key]);
+    return locked.get(key) !== null;
   }
-  return false;
+  const request = { ranges: [prefixRange(key)], program: { columns: [] }, inputs: evaluation, limit: 1 };
+  return (await Array.fromAsync(new LockingReads(transaction).scan(request, sharedLock))).length > 0;
 }
 
-async function* recordKeysWith(side: Side, values: Row, { transaction }: StatementContext): AsyncGenerator<ByteString[]> {
-  for await (const pairs of transaction.latest().pairs(prefixRange(keyAt(side, values))))
-    yield pairs.map((pair) => side.codec.recordKeyOf(pair));
-}
-
-/** The row may have changed between the scan and the lock. */
+/** An earlier cascade may have changed the row since the scan. */
 async function lockIfMatching(side: Side, values: Row, key: ByteString, locked: LockedKeys): Promise<StoredRow | undefined> {
   const record = await locked.lockAndGet(key);
   const row = record === null ? undefined : side.codec.read(key, record);
@@ -130,7 +128,7 @@ export async function* cascades(
     const action = after === undefined ? reference.foreignKey.onDelete : reference.foreignKey.onUpdate;
     // An update that returns to a table it has updated might never end.
     if (action === "restrict" || chain.some((change) => change.codec === child.codec && change.after !== undefined)) {
-      if (await lockAnyRow(child, values, locked, context)) throw writeErrors.rowIsReferenced(describe(reference));
+      if (await hasRow(child, values, locked, context)) throw writeErrors.rowIsReferenced(describe(reference));
       continue;
     }
     const replacement = action === "setNull" ? values.map(() => null) : after && valuesAt(parent, after);
@@ -141,7 +139,9 @@ export async function* cascades(
 }
 
 async function* lockRows(side: Side, values: Row, locked: LockedKeys, context: StatementContext): AsyncGenerator<StoredRow> {
-  for await (const keys of recordKeysWith(side, values, context)) {
+  const reads = new LockingReads(context.transaction);
+  for await (const pairs of reads.pairs(prefixRange(keyAt(side, values)), { mode: "exclusive", wait: "wait" })) {
+    const keys = pairs.map((pair) => side.codec.recordKeyOf(pair));
     await locked.lock(keys);
     for (const key of keys) {
       const row = await lockIfMatching(side, values, key, locked);

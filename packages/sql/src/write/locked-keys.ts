@@ -1,6 +1,7 @@
 import { assert } from "@skein/base";
 import type { ByteString } from "@skein/mysql";
 import type { Transaction } from "../engine/storage.ts";
+import { LockingReads, sharedLock } from "../execute/locking-reads.ts";
 
 /**
  * The current values of the keys that one batch of rows depends on. They are locked in one round trip and follow the batch's own writes,
@@ -9,6 +10,8 @@ import type { Transaction } from "../engine/storage.ts";
 export class LockedKeys {
   readonly #transaction: Transaction;
   readonly #values = new Map<ByteString, ByteString | null>();
+  /** Those of `#values` that others may have locked too. */
+  readonly #shared = new Set<ByteString>();
   /** The keys written since the last `mark`. */
   #written: ByteString[] = [];
 
@@ -16,12 +19,21 @@ export class LockedKeys {
     this.#transaction = transaction;
   }
 
-  async lock(keys: readonly ByteString[]): Promise<void> {
-    const missing = keys.filter((key) => !this.#values.has(key));
-    if (missing.length === 0) return;
-    const distinct = [...new Set(missing)];
-    const values = await this.#transaction.lock(distinct);
-    for (const [at, key] of distinct.entries()) this.#values.set(key, values[at] ?? null);
+  /** `sharedKeys` are only read. */
+  async lock(keys: readonly ByteString[], sharedKeys: readonly ByteString[] = []): Promise<void> {
+    const transaction = this.#transaction;
+    const all = transaction.options.isOptimistic === true && sharedKeys.length > 0 ? [...keys, ...sharedKeys] : keys;
+    const missing = all.filter((key) => !this.#values.has(key) || this.#shared.has(key));
+    if (missing.length > 0) {
+      const distinct = [...new Set(missing)];
+      this.#note(distinct, await transaction.lock(distinct));
+      for (const key of distinct) this.#shared.delete(key);
+    }
+    const shared = sharedKeys.filter((key) => !this.#values.has(key));
+    if (shared.length === 0) return;
+    const distinct = [...new Set(shared)];
+    this.#note(distinct, await new LockingReads(transaction).getMany(distinct, sharedLock));
+    for (const key of distinct) this.#shared.add(key);
   }
 
   get(key: ByteString): ByteString | null {
@@ -51,5 +63,9 @@ export class LockedKeys {
       this.#transaction.rollbackTo(savepoint);
       for (const key of this.#written) this.#values.delete(key);
     };
+  }
+
+  #note(keys: readonly ByteString[], values: readonly (ByteString | null)[]): void {
+    for (const [at, key] of keys.entries()) this.#values.set(key, values[at] ?? null);
   }
 }

@@ -26,7 +26,8 @@ export function planCreateTable(statement: CreateTable | CreateTableLike, draft:
   if (sql !== undefined) {
     draft.context.access.require("INSERT", name.database, name.name);
     // The gate step records the moment from which snapshots contain all rows.
-    setUp.push({ kind: "select", target: entry, sql, database: draft.context.database }, ...setGate("open"));
+    const { database, settings } = draft.context;
+    setUp.push({ kind: "select", target: entry, sql, database, isReadCommitted: settings.isReadCommitted }, ...setGate("open"));
   }
   return jobPlan(draft, "create table", name, swapPhases(draft, setUp));
 }

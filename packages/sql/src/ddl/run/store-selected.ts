@@ -1,4 +1,4 @@
-/** Fills the table of CREATE TABLE … SELECT from one snapshot, in many small transactions. Nobody sees the table until it is complete. */
+/** Fills the table of CREATE TABLE … SELECT in many small transactions. Nobody sees the table until it is complete. */
 import { assert } from "@skein/base";
 import type { Row } from "@skein/expression";
 import { type ByteString, parseSqlQuery } from "@skein/mysql";
@@ -7,7 +7,6 @@ import { decodeRecord, encodeRecord } from "../../catalog/records.ts";
 import { findColumn } from "../../catalog/table.ts";
 import type { SessionContext } from "../../context/context.ts";
 import type { Transaction } from "../../engine/storage.ts";
-import { transact } from "../../engine/transact.ts";
 import { readRows } from "../../execute/run-query.ts";
 import { prepareQuery } from "../../plan/prepare-query.ts";
 import { rowInserter } from "../../write/insert-rows.ts";
@@ -17,13 +16,13 @@ import type { Progress } from "../job-records.ts";
 import type { BatchOptions } from "./batches.ts";
 
 export async function storeSelected(
-  { target, sql, database }: SelectStep,
+  { target, sql, database, isReadCommitted = false }: SelectStep,
   session: SessionContext,
   options: BatchOptions & { readonly progressKey: ByteString },
 ): Promise<void> {
   const { world, engine, signal, deadlineMs, progressKey } = options;
   const context = { ...session, database, evaluation: { ...session.evaluation, strict: session.settings.isStrict } };
-  const { plan, columns } = prepareQuery(parseSqlQuery(sql), context);
+  const { plan, columns } = prepareQuery(parseSqlQuery(sql), context, { readsLatest: true });
   const given = columns.map(({ name, type }) => {
     const column = findColumn(tableOf(target), name);
     assert(column !== undefined, "the table was made from the query's columns");
@@ -42,8 +41,9 @@ export async function storeSelected(
       await transaction.rollback();
     }
   };
-  await transact(engine.storage, async (transaction) => {
-    transaction.startStatement({ signal });
+  const transaction = engine.storage.begin({ isReadCommitted });
+  try {
+    transaction.startStatement({ signal, lockWaitMs: session.settings.rowLockWaitMs });
     let count = 0;
     for await (const rows of readRows(plan, [], { ...context, transaction })) {
       await store(rows, count);
@@ -52,7 +52,10 @@ export async function storeSelected(
     }
     // An empty result must also notice the rows of an earlier attempt.
     if (count === 0) await store([], 0);
-  });
+    await transaction.commit();
+  } finally {
+    await transaction.rollback();
+  }
 }
 
 /** A query cannot resume in the middle, so an attempt that finds the rows of another one fails the job. */

@@ -2,7 +2,7 @@ import { assert, type Clock } from "@skein/base";
 import { type KeyRange, type KeySpace, metaSpace, spaceOfKey } from "@skein/expression";
 import type { ByteString } from "@skein/mysql";
 import { SortedKeys } from "../sorted-keys.ts";
-import type { RowLocks } from "./row-locks.ts";
+import { LockTable } from "./row-locks.ts";
 
 /** A key's committed versions and the changes of open transactions, each oldest first. */
 export interface Slot {
@@ -30,7 +30,7 @@ interface Space {
 /** What all transactions of a memory database share. Old versions are never purged: it lives only as long as a test. */
 export class MemoryData {
   readonly clock: Clock;
-  readonly lockHolders = new Map<ByteString, RowLocks>();
+  readonly locks = new LockTable();
   commitNumber = 0;
   readonly #spaces = new Map<KeySpace, Space>();
   #nowMs = 0;

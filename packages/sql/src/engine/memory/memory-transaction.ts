@@ -1,5 +1,5 @@
 /** Writes go straight to their keys' slots, and an undo log takes them back. */
-import { assert } from "@skein/base";
+import { assert, type RangeMode } from "@skein/base";
 import { isIndexKey, type KeyRange, type Pair } from "@skein/expression";
 import type { ByteString } from "@skein/mysql";
 import { engineErrors } from "../errors.ts";
@@ -16,7 +16,7 @@ import {
   type TransactionOptions,
 } from "../storage.ts";
 import type { Change, MemoryData } from "./memory-data.ts";
-import { RowLocks } from "./row-locks.ts";
+import { RowLocks, type Wait } from "./row-locks.ts";
 
 interface View {
   /** A function, because a snapshot is taken at its first read. */
@@ -27,24 +27,27 @@ interface View {
 }
 
 export class MemoryTransaction implements Transaction {
+  readonly options: TransactionOptions;
   readonly #data: MemoryData;
   readonly #isOptimistic: boolean;
   readonly #isReadCommitted: boolean;
   readonly #locks: RowLocks;
   readonly #undoLog: Change[] = [];
   readonly #lockedAtCommit = new Set<ByteString>();
+  readonly #rangesLockedAtCommit: KeyRange[] = [];
   #statement: StatementOptions = {};
   #startNumber: number | undefined;
   #statementNumber: number | undefined;
-  /** Inserts before this point have been checked. */
+  /** Writes before this point have been locked and checked. */
   #checked: Savepoint = 0;
   #isOver = false;
 
   constructor(data: MemoryData, options: TransactionOptions) {
+    this.options = options;
     this.#data = data;
     this.#isOptimistic = options.isOptimistic ?? false;
     this.#isReadCommitted = options.isReadCommitted ?? false;
-    this.#locks = new RowLocks(data.clock, data.lockHolders);
+    this.#locks = new RowLocks(data.clock, data.locks);
     if (options.asOf !== undefined) this.#startNumber = Number(options.asOf);
   }
 
@@ -67,22 +70,31 @@ export class MemoryTransaction implements Transaction {
     return this.#reader({ commitNumber: () => this.#start(), savepoint: this.savepoint(), hidesOldEntries: this.savepoint() > 0 });
   }
 
-  latest(): Reader {
+  latest(savepoint = this.savepoint()): Reader {
     let commitNumber: number | undefined;
-    return this.#reader({ commitNumber: () => (commitNumber ??= this.#latest()), savepoint: this.savepoint(), hidesOldEntries: false });
+    return this.#reader({ commitNumber: () => (commitNumber ??= this.#latest()), savepoint, hidesOldEntries: false });
   }
 
   async lock(keys: readonly ByteString[], options?: LockOptions): Promise<(ByteString | null)[]> {
-    if (!this.#isOptimistic) await this.#acquire(keys, options);
-    for (const key of keys) this.#lockedAtCommit.add(key);
+    await this.lockKeys(keys, options);
     const commitNumber = this.#isOptimistic ? this.#start() : Infinity;
     const view = { commitNumber: () => commitNumber, savepoint: this.savepoint(), hidesOldEntries: false };
     return keys.map((key) => this.#read(key, view));
   }
 
+  async lockKeys(keys: readonly ByteString[], options?: LockOptions): Promise<void> {
+    if (!this.#isOptimistic) await this.#acquire(keys, options);
+    for (const key of keys) this.#lockedAtCommit.add(key);
+  }
+
+  async lockRanges(ranges: readonly KeyRange[], mode: RangeMode, options?: LockOptions): Promise<void> {
+    if (!this.#isOptimistic) return this.#acquireRanges(ranges, mode, options);
+    for (const range of ranges) this.#rangesLockedAtCommit.push(range);
+  }
+
   async lockUnchanged(keys: readonly ByteString[], options?: LockOptions): Promise<void> {
     const readAt = this.#statementNumber ?? this.#latest();
-    await this.lock(keys, options);
+    await this.lockKeys(keys, options);
     if (!this.#isOptimistic && keys.some((key) => this.#hasChangedSince(key, readAt))) throw engineErrors.staleRead();
   }
 
@@ -146,21 +158,38 @@ export class MemoryTransaction implements Transaction {
   }
 
   #acquire(keys: readonly ByteString[], options?: LockOptions): Promise<void> {
+    return this.#locks.acquire(keys.toSorted(), this.#wait(options));
+  }
+
+  #acquireRanges(ranges: readonly KeyRange[], mode: RangeMode, options?: LockOptions): Promise<void> {
+    const hasRow = (range: KeyRange) => this.#keysIn(range).some((key) => this.#committedValue(key) !== null);
+    return this.#locks.acquireRanges(ranges, mode, hasRow, this.#wait(options));
+  }
+
+  #wait(options: LockOptions | undefined): Wait {
     assert(!this.#isOver, "a transaction takes no locks after it has ended");
-    return this.#locks.acquire(keys.toSorted(), options?.waitMs ?? this.#statement.lockWaitMs ?? defaultLockWaitMs, this.#statement.signal);
+    return { waitMs: options?.waitMs ?? this.#statement.lockWaitMs ?? defaultLockWaitMs, signal: this.#statement.signal };
+  }
+
+  *#keysIn(range: KeyRange): Generator<ByteString> {
+    for (const keys of this.#data.keysIn(range, false)) yield* keys;
   }
 
   async #checkConflicts(keys: readonly ByteString[]): Promise<void> {
     const startNumber = this.#start();
     await this.#acquire(keys);
-    const changed = keys.find((key) => this.#hasChangedSince(key, startNumber));
+    const ranges = this.#rangesLockedAtCommit;
+    if (ranges.length > 0) await this.#acquireRanges(ranges, "shared");
+    const changed = [...keys, ...ranges.flatMap((range) => this.#keysIn(range).toArray())].find((key) =>
+      this.#hasChangedSince(key, startNumber),
+    );
     if (changed !== undefined) throw engineErrors.writeConflict(changed);
   }
 
   async #checkInserts(): Promise<void> {
-    const inserts = this.#undoLog.slice(this.#checked).filter(({ duplicate }) => duplicate !== undefined);
-    if (inserts.length > 0) await this.#acquire(inserts.map(({ slot }) => slot.key));
-    for (const { slot, duplicate } of inserts) if (duplicate !== undefined && this.#committedValue(slot.key) !== null) throw duplicate();
+    const changes = this.#undoLog.slice(this.#checked).filter(({ isKept }) => !isKept);
+    if (changes.length > 0) await this.#acquire(changes.map(({ slot }) => slot.key));
+    for (const { slot, duplicate } of changes) if (duplicate !== undefined && this.#committedValue(slot.key) !== null) throw duplicate();
     this.#checked = this.savepoint();
   }
 

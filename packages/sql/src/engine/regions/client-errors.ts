@@ -10,7 +10,7 @@ export function throwAsSqlError(error: unknown): never {
   const isOne = (definition: { is(error: unknown): boolean }) => definition.is(error);
   if (isOne(kvErrors.writeConflict)) throw engineErrors.writeConflict(failedKeyOf(error));
   if (isOne(kvErrors.tooOld)) throw engineErrors.snapshotTooOld();
-  if (isOne(kvErrors.deadlock)) throw engineErrors.deadlock();
+  if (isOne(kvErrors.deadlock) || isOne(kvErrors.rangeChanged)) throw engineErrors.deadlock();
   if (isOne(kvErrors.lockWaitTimedOut)) throw engineErrors.lockWaitTimeout();
   if (isOne(kvErrors.commitTooLate)) throw engineErrors.deadlinePassed();
   if (isOne(kvErrors.resultUndetermined)) throw engineErrors.resultUndetermined();

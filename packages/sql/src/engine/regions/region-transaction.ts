@@ -1,5 +1,6 @@
 /** Writes are buffered until the commit. Timestamps are fetched only when a read or a lock needs one. */
-import { assert, turnOf, type World } from "@skein/base";
+import { assert, mergeRanges, type RangeMode, turnOf, type World } from "@skein/base";
+import { type KeyRange, keyAfter } from "@skein/expression";
 import { type Coordinator, failedKeyOf, type KvClient, kvErrors, type Mutation } from "@skein/kvclient";
 import type { ByteString } from "@skein/mysql";
 import { engineErrors } from "../errors.ts";
@@ -39,12 +40,14 @@ const probedKeysMin = 256;
 const commitMs = 60_000;
 
 export class RegionTransaction implements Transaction {
+  readonly options: TransactionOptions;
   readonly #tools: TransactionTools;
   readonly #isOptimistic: boolean;
   /** Whether plain reads use an older timestamp than writes. */
   readonly #hasOwnSnapshot: boolean;
   readonly #writes: WriteBuffer;
   readonly #lockedAtCommit = new Set<ByteString>();
+  readonly #rangesLockedAtCommit: KeyRange[] = [];
   #mayReadNewest: boolean;
   #coordinator: Coordinator | undefined;
   #statement: StatementOptions = {};
@@ -58,6 +61,7 @@ export class RegionTransaction implements Transaction {
   #isOver = false;
 
   constructor(tools: TransactionTools, options: TransactionOptions) {
+    this.options = options;
     this.#tools = tools;
     this.#isOptimistic = options.isOptimistic ?? false;
     this.#hasOwnSnapshot = !this.#isOptimistic && options.isReadCommitted !== true;
@@ -84,10 +88,14 @@ export class RegionTransaction implements Transaction {
 
   async finishStatement(): Promise<void> {
     if (this.#isOptimistic || this.#checked === this.savepoint()) return;
-    const keys = this.#writes.since(this.#checked).flatMap(({ key, duplicate }) => (duplicate === null ? [] : key));
+    const writes = this.#writes.since(this.#checked);
+    const keys = writes.flatMap(({ key, duplicate }) => (duplicate === null ? [] : key));
     await this.#acquire(keys);
     const existing = keys.find((key) => this.#coordinator?.held.get(key)?.exists === true);
     if (existing !== undefined) throw this.#writes.duplicateOf(existing) as Error;
+    // Index entries need no locks of their own. With them, it is the statement that waits for a range lock, and not the commit.
+    if (this.#coordinator?.isNearRangeLocks === true && this.options.isSingleWrite !== true)
+      await this.#acquire([...new Set(writes.flatMap(({ key, isKept }) => (isKept ? [] : key)))]);
     this.#checked = this.savepoint();
   }
 
@@ -100,10 +108,11 @@ export class RegionTransaction implements Transaction {
     });
   }
 
-  latest(): Reader {
+  latest(ownWritesBefore?: Savepoint): Reader {
     return this.#reader(
       false,
       once(() => this.#latestTimestamp()),
+      ownWritesBefore,
     );
   }
 
@@ -120,6 +129,28 @@ export class RegionTransaction implements Transaction {
       const own = this.#writes.get(key);
       return own === undefined ? textOrNull(this.#lockedValue(key)) : own.value;
     });
+  }
+
+  lockKeys(keys: readonly ByteString[], options?: LockOptions): Promise<void> {
+    return this.#acquire(keys, options);
+  }
+
+  async lockRanges(ranges: readonly KeyRange[], mode: RangeMode, options?: LockOptions): Promise<void> {
+    const missing = ranges.filter(({ start, end }) => this.#coordinator?.held.has(start) !== true || end !== keyAfter(start));
+    for (const { start, end } of missing) this.#writes.charge(start.length + end.length);
+    if (this.#isOptimistic) for (const range of missing) this.#rangesLockedAtCommit.push(range);
+    else if (missing.length > 0) {
+      const coordinator = await this.#start();
+      await coordinator
+        .lockRanges(missing.map(scanRangeOf), { ...this.#wait(options), isExclusive: mode === "exclusive" })
+        .catch(throwAsSqlError);
+      this.#latestTs = Promise.resolve(coordinator.newestTs);
+      this.#statementTs ??= this.#latestTs;
+    }
+  }
+
+  async confirmRanges(): Promise<void> {
+    await this.#coordinator?.confirmRanges().catch(throwAsSqlError);
   }
 
   async lockUnchanged(keys: readonly ByteString[], options?: LockOptions): Promise<void> {
@@ -160,16 +191,25 @@ export class RegionTransaction implements Transaction {
     try {
       this.#coordinator?.requireLocks();
       const changes = this.#writes.changes();
-      if (changes.length === 0) return;
+      if (changes.length === 0) return await this.confirmRanges();
+      // That signal has ended an earlier statement.
+      if (this.#statement.signal?.aborted) this.#statement = { lockWaitMs: this.#wait().waitMs };
       await this.finishStatement();
       const coordinator = await this.#start();
       // Garbage collection may have removed the deletion that this commit would conflict with.
       if (this.#isOptimistic && coordinator.ageMs() > holdMsMax) throw engineErrors.snapshotTooOld();
+      const rangeWait = this.#wait();
+      if (this.#rangesLockedAtCommit.length > 0) {
+        const ranges = mergeRanges(this.#rangesLockedAtCommit).map(scanRangeOf);
+        await coordinator.lockRanges(ranges, { ...rangeWait, isExclusive: false, unchangedSince: coordinator.startTs });
+      }
       const mutations = await this.#mutations(changes, coordinator);
       this.#isOver = true;
       const patienceMs = commitMs + mutations.length;
-      await coordinator.commit(mutations, { deadlineMs, patienceMs, trustsLocks: !this.#isOptimistic, yieldsToLocks: this.#isOptimistic });
+      const isOptimistic = this.#isOptimistic;
+      await coordinator.commit(mutations, { deadlineMs, patienceMs, rangeWait, trustsLocks: !isOptimistic, yieldsToLocks: isOptimistic });
     } catch (error) {
+      if (this.#isOptimistic && kvErrors.rangeChanged.is(error)) throw engineErrors.writeConflict(failedKeyOf(error));
       throwAsSqlError(kvErrors.alreadyExists.is(error) ? (this.#writes.duplicateOf(failedKeyOf(error)) ?? error) : error);
     } finally {
       await this.rollback();
@@ -185,10 +225,10 @@ export class RegionTransaction implements Transaction {
     await coordinator.release().catch((error: unknown) => this.#tools.world.log.warn("cannot release locks; they will expire", { error }));
   }
 
-  #reader(hidesOldEntries: boolean, timestamp: View["timestamp"]): Reader {
+  #reader(hidesOldEntries: boolean, timestamp: View["timestamp"], savepoint = this.savepoint()): Reader {
     const { client } = this.#tools;
     const { signal } = this.#statement;
-    return new RegionReader({ client, timestamp, writes: this.#writes, savepoint: this.savepoint(), hidesOldEntries, signal });
+    return new RegionReader({ client, timestamp, writes: this.#writes, savepoint, hidesOldEntries, signal });
   }
 
   #snapshotTimestamp(): Promise<bigint> {
@@ -248,11 +288,15 @@ export class RegionTransaction implements Transaction {
     }
   }
 
+  #wait(options?: LockOptions) {
+    const { lockWaitMs = defaultLockWaitMs, signal } = this.#statement;
+    return { waitMs: options?.waitMs ?? lockWaitMs, signal };
+  }
+
   async #lockInStores(keys: readonly ByteString[], options?: LockOptions): Promise<void> {
     const coordinator = await this.#start();
     const { newestTs } = coordinator;
-    const { lockWaitMs = defaultLockWaitMs, signal } = this.#statement;
-    const call = { waitMs: options?.waitMs ?? lockWaitMs, signal, skipsValues: keys.length > valuesWithLocksMax };
+    const call = { ...this.#wait(options), skipsValues: keys.length > valuesWithLocksMax };
     await coordinator.lock(keys.map(bytesOf), call).catch(throwAsSqlError);
     if (coordinator.newestTs > newestTs) this.#latestTs = undefined;
   }

@@ -13,7 +13,7 @@ import { anyValueOf, Groups } from "./groups.ts";
 import { bindAll, bindScalar, type Site, single } from "./scalar.ts";
 import { emptyScope, type Field, findField, matchesQualifier, type Scope } from "./scope.ts";
 import { bindOrder, expandItems, type Item, positionIn } from "./select-list.ts";
-import { isLocked } from "./table.ts";
+import { isLocked, lockOf } from "./table.ts";
 import { Windows } from "./windows.ts";
 
 export type Tail = Pick<Ast.Query, "orderBy" | "limit" | "locking">;
@@ -46,7 +46,7 @@ export function bindSelect(ast: Ast.Select, { orderBy, limit, locking }: Tail, e
 
 function locked(input: Logical, tables: readonly TableNode[], locking: Ast.Locking | undefined): Logical {
   const targets = tables.filter((table) => isLocked(table.alias, locking));
-  return locking === undefined || targets.length === 0 ? input : { kind: "lock", input, targets, wait: locking.wait };
+  return locking === undefined || targets.length === 0 ? input : { kind: "lock", input, targets, ...lockOf(locking) };
 }
 
 /** The clauses that follow WHERE. They differ in what a name means and in which functions they allow. */

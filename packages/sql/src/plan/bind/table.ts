@@ -8,6 +8,7 @@ import { contextErrors } from "../../context/errors.ts";
 import type { ColumnOrigin } from "../../context/result.ts";
 import { planErrors } from "../errors.ts";
 import { indexesOf, type Logical, type TableNode } from "../logical.ts";
+import type { ReadLock } from "../nodes.ts";
 import type { Environment, Relation } from "./environment.ts";
 import { emptyScope, type Field, repeatedName } from "./scope.ts";
 
@@ -26,6 +27,8 @@ export interface SourceOptions {
   readonly preceding?: readonly Field[];
   /** The caller checks the SELECT privilege of `Source.tables`. */
   readonly defersPrivileges?: boolean;
+  /** The FROM clause of an UPDATE or DELETE. */
+  readonly isChanged?: boolean;
 }
 
 const handleType = stringType(255, "binary");
@@ -33,7 +36,8 @@ const handleType = stringType(255, "binary");
 export const isLocked = (alias: string, locking: Ast.Locking | undefined): locking is Ast.Locking =>
   locking !== undefined && (locking.tables.length === 0 || locking.tables.some(({ name }) => sameName(name, alias)));
 
-export function bindNamedTable(ast: Ast.NamedTable, environment: Environment, { locking, defersPrivileges }: SourceOptions): Source {
+export function bindNamedTable(ast: Ast.NamedTable, environment: Environment, options: SourceOptions): Source {
+  const { locking, defersPrivileges, isChanged = false } = options;
   const { planning } = environment;
   const { name, schema } = ast.table;
   const alias = ast.alias ?? name;
@@ -54,8 +58,11 @@ export function bindNamedTable(ast: Ast.NamedTable, environment: Environment, { 
   if (ownLocking?.mode === "update" && !planning.access.has("DELETE", database, name) && !planning.access.has("LOCK TABLES", database))
     planning.access.require("UPDATE", database, name);
   if (found.kind === "view") return withoutKeys(bindView(found, environment, ownLocking), database);
-  return bindTable(found, alias, ast.indexHints, { ...environment, readsLatest: environment.readsLatest || ownLocking !== undefined });
+  const lockOfWrite = environment.readsLatest ? ({ mode: isChanged ? "exclusive" : "shared", wait: "wait" } as const) : undefined;
+  return bindTable(found, alias, ast.indexHints, ownLocking === undefined ? lockOfWrite : lockOf(ownLocking), environment);
 }
+
+export const lockOf = ({ mode, wait }: Ast.Locking): ReadLock => ({ mode: mode === "share" ? "shared" : "exclusive", wait });
 
 /** A user's table of the same name comes first. */
 function isEngineView(name: string, { planning }: Environment): boolean {
@@ -112,8 +119,13 @@ function bindView(view: View, user: Environment, locking: Ast.Locking | undefine
   }
 }
 
-function bindTable(table: Table, alias: string, hints: readonly Ast.IndexHint[], environment: Environment): Source {
-  const { statement, readsLatest } = environment;
+function bindTable(
+  table: Table,
+  alias: string,
+  hints: readonly Ast.IndexHint[],
+  lock: ReadLock | undefined,
+  { statement }: Environment,
+): Source {
   const all = table.columns.map((column) => ({
     name: column.name,
     table: alias,
@@ -128,7 +140,7 @@ function bindTable(table: Table, alias: string, hints: readonly Ast.IndexHint[],
     alias,
     columns: all.map((field) => field.expression),
     handle: statement.newColumn(handleType),
-    readsLatest,
+    lock,
     ...hintedKeys(
       publicKeys(table).filter((key) => !key.invisible),
       hints,

@@ -56,7 +56,8 @@ export function selectsWholeGroups(condition: Expression, keys: readonly Express
 
 /** MIN and MAX need only the rows at the ends of an index. ENUM is an exception: it sorts by number, but these compare its names. */
 function planExtremes(node: AggregateNode<Logical>, optimize: Optimize): Planned | undefined {
-  if (node.keys.length > 0 || node.calls.length === 0 || tableUnder(node.input) === undefined) return undefined;
+  const rows = node.input.kind === "lock" ? node.input.input : node.input;
+  if (node.keys.length > 0 || node.calls.length === 0 || tableUnder(rows) === undefined) return undefined;
   const limit = { count: integer(1) };
   const values = ownExpressions(node).filter((value) => value.kind === "column");
   const branches: Branch<Plan>[] = [];

@@ -62,10 +62,12 @@ function planKey(source: TableNode, key: Index | undefined, use: KeyUse, demand:
   const [conditions, preconditions] = split(unsettled, (condition) => usesAny(condition, own));
   const columns = columnsAmong(source, demand.columns);
   const reverse = direction === "reverse";
-  const plan = withFetch({ kind: "scan", source, key, searches, isPoint, isLookup, reverse, preconditions, conditions, columns, limit });
+  const isCutShort = isOrdered && (limit !== undefined || demand.stopsEarly === true);
+  const scan = { kind: "scan", source, key, searches, isPoint, isLookup, reverse, preconditions, conditions, columns, limit } as const;
+  const plan = withFetch({ ...scan, stopsEarly: isCutShort });
 
   const rowCost = plan.kind === "scan" ? 1 : 1 + assumed.fetchCost;
-  const stopsEarly = isOrdered && (limit !== undefined || demand.stopsEarly) && demand.order.length > 0;
+  const stopsEarly = isCutShort && demand.order.length > 0;
   const rowsRead = stopsEarly ? Math.min(use.rows, limitedRows * (1 + use.rows / assumed.tableRows)) : use.rows;
   const cost = rowsRead * (rowCost + (isOrdered ? 0 : sortCost));
   // The estimates of equalities lie close together, but a key that uses more of them can save any amount of work.

@@ -78,7 +78,7 @@ const settable = {
   tidb_txn_mode: choice(["pessimistic", "optimistic"]),
   time_zone: timeZone,
   timestamp: session(matching("0", /^\d{1,10}(\.\d{1,6})?$/)),
-  transaction_isolation: choice(["REPEATABLE-READ", "READ-COMMITTED", "READ-UNCOMMITTED"], ["SERIALIZABLE"]),
+  transaction_isolation: choice(["REPEATABLE-READ", "READ-COMMITTED", "READ-UNCOMMITTED", "SERIALIZABLE"]),
   transaction_read_only: flag(false),
   wait_timeout: seconds(28_800),
 };

@@ -66,6 +66,7 @@ function settingsOf(variables: SessionVariables): Settings {
     connectionCollation: variables.get("collation_connection"),
     serverCollation: variables.get("collation_server"),
     autocommit: variables.isOn("autocommit"),
+    isReadCommitted: variables.get("transaction_isolation").startsWith("READ-"),
     foreignKeyChecks: variables.isOn("foreign_key_checks"),
     autoIncrementIncrement: variables.number("auto_increment_increment"),
     autoIncrementOffset: variables.number("auto_increment_offset"),
