@@ -33,7 +33,8 @@ export {
   type TSchema,
   Type,
 } from "./config.ts";
-export { type ConfigDocument, joinPath, lineOfPath, type Place } from "./config-document.ts";
+export { type ConfigDocument, joinPath, lineOfPath, type Place, withoutPlaces } from "./config-document.ts";
+export { checkKeys, type KeyTable, keysIn, type UnsupportedKey } from "./config-keys.ts";
 export { countOrDefault, enumerations, size, words } from "./config-words.ts";
 export { AssertionError, assert, assertNever } from "./core/assert.ts";
 export type { Branded } from "./core/brand.ts";
@@ -114,7 +115,7 @@ export { nodeClock, nodeDisk, nodeWorld } from "./world/node-world.ts";
 export { type ServerName, serverNameOf } from "./world/server-name.ts";
 export { type RunningServer, runServerProcess, type ServerLog, type ServerText } from "./world/server-process.ts";
 export { readPemFile, readTextFile } from "./world/start-files.ts";
-export { createTlsUpgrade, type TlsUpgrade } from "./world/tls-upgrade.ts";
+export { createTlsUpgrade, type TlsUpgrade, type TlsUpgradeOptions } from "./world/tls-upgrade.ts";
 export { listenOnUnixSocket } from "./world/unix-socket.ts";
 export type {
   Child,

@@ -21,3 +21,4 @@ export type { PeerChange, PeerChangeType, RegionAction } from "./core/region-act
 export { detailOf, pdErrors } from "./errors.ts";
 export type { Loss } from "./recovery/core/losses.ts";
 export type { DrStateFile, DrStatus } from "./replication/core/reports.ts";
+export { unsupportedSecurityKeys } from "./server/config/security-keys.ts";

@@ -59,12 +59,6 @@ export const storeErrors = {
     (path: string, now: string) => `the data folder ${path} was made with storage.enable-ttl = ${now}`,
     "Restore the previous value of storage.enable-ttl: it determines how values are stored.",
   ),
-  /** A warning: most likely a typo. */
-  unknownOption: server(
-    72307,
-    (file: string, key: string) => `${file}: unknown configuration option ${key}`,
-    "Check the spelling: `tikv-server --print-sample-config` lists the options.",
-  ),
   /** A warning. These upstream TiKV options configure parts that work differently here. */
   idleOptions: server(
     72308,

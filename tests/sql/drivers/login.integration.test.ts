@@ -45,7 +45,7 @@ test("root logs in only from localhost for as long as it has no password", async
 test("the Unix socket is localhost and a secure transport, but not TLS", async () => {
   await using folder = await mkdtempDisposable(join(tmpdir(), "skein-socket-"));
   const socketPath = join(folder.path, "sql.sock");
-  const { root, connect } = await serve(pem, socketPath);
+  const { root, connect } = await serve(pem, { socket: socketPath });
   expect(await (await connect({ socketPath })).rows("SELECT USER(), @@socket")).toEqual([["root@localhost", socketPath]]);
   await root.execute("CREATE USER ann@localhost IDENTIFIED WITH caching_sha2_password BY 'pä55'");
   await (await connect(overTls)).query("SET GLOBAL require_secure_transport = ON");
@@ -59,11 +59,25 @@ test("a server replaces the socket of a killed process, but neither a live one n
   const [socketPath, file] = [join(folder.path, "sql.sock"), join(folder.path, "notes")];
   const dying = "net.createServer().listen(process.argv[1], () => process.kill(process.pid, 'SIGKILL'))";
   expect(await nodeWorld().processes.run(process.execPath, ["-e", dying, socketPath])).toMatchObject({ signal: "SIGKILL" });
-  const { connect } = await serve(undefined, socketPath);
+  const { connect } = await serve(undefined, { socket: socketPath });
   await writeFile(file, "kept");
-  for (const taken of [socketPath, file]) await expect(serve(undefined, taken)).rejects.toMatchObject({ code: "EADDRINUSE" });
+  for (const taken of [socketPath, file]) await expect(serve(undefined, { socket: taken })).rejects.toMatchObject({ code: "EADDRINUSE" });
   expect(await readFile(file, "utf8")).toBe("kept");
   expect(await (await connect({ socketPath })).rows("SELECT 1")).toEqual([[1]]);
+});
+
+test("with an authority, a client shows one of its certificates or none", async () => {
+  const [known, foreign] = await Promise.all([newCertificate(), newCertificate()]);
+  const { connect } = await serve(pem, { ca: known });
+  for (const own of [{}, { cert: known, key: known }])
+    expect(await (await connect({ ssl: { ca: pem, ...own } })).rows("SELECT 1")).toEqual([[1]]);
+  await expect(connect({ ssl: { ca: pem, cert: foreign, key: foreign } })).rejects.toMatchObject({ fatal: true });
+});
+
+test("a client below the lowest version of TLS is refused", async () => {
+  const { connect } = await serve(pem, { minVersion: "TLSv1.3" });
+  await expect(connect({ ssl: { ca: pem, maxVersion: "TLSv1.2" } })).rejects.toThrow("protocol version");
+  expect(await (await connect(overTls)).rows("SELECT 1")).toEqual([[1]]);
 });
 
 test("a refused login says why", async () => {

@@ -12,10 +12,10 @@ export async function newCertificate(): Promise<string> {
 }
 
 /** A server for the running test, and mysql2 connections to it. */
-export async function serve(pem?: string, socket?: string) {
+export async function serve(pem?: string, { socket, ...tls }: { socket?: string; ca?: string; minVersion?: "TLSv1.3" } = {}) {
   const database = await openDatabase();
   onTestFinished(() => Promise.resolve(database[Symbol.asyncDispose]()));
-  const port = await database.listen(pem === undefined ? undefined : createTlsUpgrade({ cert: pem, key: pem }), socket);
+  const port = await database.listen(pem === undefined ? undefined : createTlsUpgrade({ cert: pem, key: pem, ...tls }), socket);
   const connect = async (options: ConnectionOptions = {}) => {
     const defaults = { host: "127.0.0.1", port, user: "root", database: "test", rowsAsArray: true, connectTimeout: 120_000 };
     const connection = await createConnection({ ...defaults, ...options });

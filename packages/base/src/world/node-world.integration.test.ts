@@ -1,4 +1,4 @@
-import { mkdtemp, rm, stat, writeFile } from "node:fs/promises";
+import { mkdtemp, rm, stat, utimes, writeFile } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { afterAll, beforeAll, describe, expect, test } from "vitest";
@@ -55,6 +55,23 @@ describe("a log file", () => {
     expect(names).toEqual([expect.stringMatching(/^x-.*\.log$/), "x.log"]);
     const texts = await Promise.all(names.map((name) => world.disk.readFile(join(folder, "logs", "deep", name))));
     expect(texts.map((text) => Buffer.from(text).toString("utf8"))).toEqual(["one\ntwo\n", "three\n"]);
+  });
+
+  test.each([
+    [{}, 2],
+    [{ backupsMax: 2 }, 1],
+    [{ daysMax: 7 }, 1],
+    [{ backupsMax: 1, daysMax: 7 }, 0],
+  ])("with the limits %j keeps %i of two older files, and those of other logs", async (limits, keptCount) => {
+    const logs = await mkdtemp(join(folder, "kept-"));
+    const older = ["x-2020-01-02T00-00-00.000Z.log", "x-2020-01-01T00-00-00.000Z.log"] as const;
+    const other = "x-slow-2020-01-01T00-00-00.000Z.log";
+    for (const name of [...older, other]) await writeFile(join(logs, name), "");
+    for (const name of [older[1], other]) await utimes(join(logs, name), 0, 0);
+    const log = logFile(join(logs, "x.log"), { bytesMax: 4, ...limits });
+    for (const line of ["one\n", "two\n"]) log.write(line);
+    const rotated = expect.stringMatching(/^x-20(?!20)/);
+    expect(await world.disk.list(logs)).toEqual([...older.slice(0, keptCount).reverse(), rotated, other, "x.log"]);
   });
 
   test("only drops lines when the disk is full", () => {

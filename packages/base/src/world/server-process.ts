@@ -3,18 +3,16 @@ import { flushCompileCache } from "node:module";
 import { causeText } from "../core/errors.ts";
 import { createLogger, type LogLevel } from "../logger.ts";
 import { explainFileError } from "./errors.ts";
-import { logFile } from "./log-file.ts";
+import { type LogRotation, logFile } from "./log-file.ts";
 import { nodeClock, nodeWorld } from "./node-world.ts";
 import type { World } from "./world.ts";
 
-export interface ServerLog {
+export interface ServerLog extends LogRotation {
   /** Read with every line: it may change while the process runs. */
   readonly level: LogLevel;
   /** Empty for standard error. */
   readonly file: string;
   readonly format: "text" | "json";
-  /** The size at which the file is rotated. */
-  readonly bytesMax?: number;
 }
 
 export interface RunningServer {

@@ -89,5 +89,6 @@ test("a certificate that cannot be read is named with its key", () => {
     "[code=20002:class=config:scope=internal:level=medium], Message: read m.toml:3: ssl-cert: /cert.pem cannot be read: no such file",
   );
   expect(master('ssl-cert = "/cert.pem"')).toMatchObject({ message: expect.stringContaining("m.toml:2: ssl-cert: ") });
+  expect(master('cert-allowed-cn = ["a"]')).toMatchObject({ message: expect.stringMatching(/m.toml:2: cert-allowed-cn: .*`ssl-ca`/) });
   expect(master('tls-transition = "allow"')).toMatchObject({ message: expect.stringMatching(/m.toml:2: tls-transition: .*`ssl-ca`/) });
 });

@@ -391,6 +391,8 @@ function tlsPaths(
 ): TlsPaths | null {
   const set = [shape["ssl-ca"], shape["ssl-cert"], shape["ssl-key"]].filter((path) => path !== "").length;
   const transition = shape["tls-transition"];
+  if (set === 0 && shape["cert-allowed-cn"].length > 0)
+    throw at.refuse("cert-allowed-cn", error(["`cert-allowed-cn` needs `ssl-ca`, `ssl-cert` and `ssl-key`"]));
   if (set === 0 && transition === "off") return null;
   const first = (["ssl-ca", "ssl-cert", "ssl-key"] as const).find((key) => shape[key] !== "") ?? "tls-transition";
   if (set < 3) throw at.refuse(first, error(["`ssl-ca`, `ssl-cert` and `ssl-key` must be given together"]));

@@ -187,9 +187,7 @@ class Runner {
     } catch (error) {
       throw new ControlError(`the current command parameter: --config is invalid or used incorrectly: ${openError(path, error)}`);
     }
-    const { values, hints } = readControlFile(textOfFile(bytes, path), path);
-    for (const hint of hints) this.#options.io.stderr(`${hint}\n`);
-    return values;
+    return readControlFile(textOfFile(bytes, path), path);
   }
 
   async #tls(paths: { readonly ca: string; readonly cert: string; readonly key: string }): Promise<TlsFiles | null> {

@@ -56,10 +56,15 @@ more: [{ssl-ca: /ca.pem, ssl-ca-base64: Q0E=}]
 
 test("dmctl's config file: the host defaults to this machine, and errors include their location", () => {
   const read = (toml: string) => readControlFile(toml, "dmctl.toml");
-  expect(read('master-addr = ":8261, http://b:8261"\nrpc-timeout = "1d"\nmastr-addr = "x"\nfree = 1')).toMatchObject({
-    values: { "master-addr": "127.0.0.1:8261,b:8261", "rpc-timeout": "86400000ms", "ssl-ca": "", "ssl-cert": "", "ssl-key": "" },
-    hints: ["dmctl.toml:3: mastr-addr: unknown key; do you mean `master-addr`?"],
+  expect(read('master-addr = ":8261, http://b:8261"\nrpc-timeout = "1d"\ncert-allowed-cn = []')).toMatchObject({
+    "master-addr": "127.0.0.1:8261,b:8261",
+    "rpc-timeout": "86400000ms",
+    "ssl-ca": "",
+    "ssl-cert": "",
+    "ssl-key": "",
   });
+  expect(() => read('\nssl_ca = "ca.pem"')).toThrow("dmctl.toml:2: ssl_ca: unknown key; do you mean `ssl-ca`?");
+  expect(() => read('ssl-key-base64 = "c2VjcmV0"')).toThrow("dmctl.toml:1: ssl-key-base64: this value is not supported");
   expect(() => read('\nmaster-addr = "b"')).toThrow('dmctl.toml:2: master-addr: "b" is not host:port; write "b:" and the port');
   expect(() => read("rpc-timeout = 600")).toThrow('dmctl.toml:1: rpc-timeout: "600" has no unit; write "600ms" or "600s"');
 });

@@ -14,7 +14,7 @@ import { withRoster } from "../failover/core/roster.ts";
 import { QuorumRecovery } from "../failover/quorum-recovery.ts";
 import { releaseVersion } from "../version.ts";
 import type { PdComponent } from "./component.ts";
-import { type PdConfig, warningOf } from "./config/process-config.ts";
+import { type PdConfig, warningsOf } from "./config/process-config.ts";
 import { alignEtcdLeader } from "./etcd-leader.ts";
 import { processRoutes } from "./http-api.ts";
 import { createHttpRouter } from "./http-router.ts";
@@ -137,7 +137,7 @@ class PdProcess implements PdServer {
     const { config } = this.#options;
     const tls = outgoingTls(this.#options.tls);
     const world = this.#world;
-    if (config.undefinedItems.length > 0) this.#log.warn(warningOf(config));
+    for (const warning of warningsOf(config)) this.#log.warn(warning);
     const quorum = new QuorumRecovery(world, config, () => {
       this.#restart.abort();
       this.#settle.resolve();

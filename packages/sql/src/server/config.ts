@@ -8,6 +8,7 @@ import {
   type ParsedFlags,
   type ServerLog,
   type TlsFilePaths,
+  type TlsUpgradeOptions,
   takeDuration,
   takeInteger,
   takeText,
@@ -37,10 +38,12 @@ export interface Config extends AccountOptions {
   readonly log: ServerLog;
   readonly slowLogFile: string;
   readonly slowMs: number;
-  readonly clientTls: { readonly cert: string; readonly key: string } | null;
+  /** With the paths of the files. */
+  readonly clientTls: TlsUpgradeOptions | null;
   readonly clusterTls: TlsFilePaths | null;
   readonly allowedCommonNames: readonly string[];
-  readonly warnings: readonly string[];
+  /** The keys and flags of TiDB that have no effect. */
+  readonly ignored: readonly string[];
 }
 
 const dayMs = 86_400_000;
@@ -49,7 +52,7 @@ const durationUpTo = (max: number) => (given: Given) => takeDuration(given, { mi
 
 /** Throws a `ConfigError`. */
 export function readConfig(flags: ParsedFlags["values"], document: ConfigDocument): Config {
-  const { file, warnings } = readConfigFile(document, flags.get("config-strict") === true);
+  const { file, ignored } = readConfigFile(document, flags);
   const take = <T>(parse: (given: Given) => T, key: string, flag = key): T => {
     const inFile = key.split(".").reduce<unknown>((table, name) => (table as Record<string, unknown>)[name], file);
     try {
@@ -85,18 +88,20 @@ export function readConfig(flags: ParsedFlags["values"], document: ConfigDocumen
       file: take(takeText, "log.file.filename", "log-file"),
       format: file.log.format,
       bytesMax: file.log.file["max-size"] * 1024 ** 2,
+      backupsMax: file.log.file["max-backups"],
+      daysMax: file.log.file["max-days"],
     },
     slowLogFile: take(takeText, "log.slow-query-file", "log-slow-query"),
     slowMs: file.log["slow-threshold"],
-    rootHost: rootHostOf(flags),
+    rootHost: rootHostOf(flags, file),
     ...securityOf(file, document, take(takeTransition, "security.tls-transition", "tls-transition")),
-    warnings,
+    ignored,
   };
 }
 
-function rootHostOf(flags: ParsedFlags["values"]): Config["rootHost"] {
-  if (flags.get("initialize-secure") === true) return "localhost";
-  return flags.get("initialize-insecure") === true ? "%" : undefined;
+function rootHostOf(flags: ParsedFlags["values"], { security }: ConfigFile): Config["rootHost"] {
+  if (flags.get("initialize-insecure") === true) return "%";
+  return (flags.get("initialize-secure") ?? security["secure-bootstrap"]) ? "localhost" : undefined;
 }
 
 function securityOf({ security }: ConfigFile, document: ConfigDocument, transition: TlsFilePaths["transition"]) {
@@ -106,12 +111,23 @@ function securityOf({ security }: ConfigFile, document: ConfigDocument, transiti
     if (given !== undefined && missing !== undefined) throw refusal(document, `security.${given}`, `also needs security.${missing}`);
     return given !== undefined;
   };
+  const hasClientTls = areSet("ssl-cert", "ssl-key");
+  if (security["ssl-ca"] !== "" && !hasClientTls)
+    throw refusal(document, "security.ssl-ca", "is not supported without security.ssl-cert and security.ssl-key");
+  if (security["auto-tls"] && !hasClientTls)
+    throw refusal(document, "security.auto-tls", "true is not supported; set security.ssl-cert and security.ssl-key");
+  const clientTls = {
+    cert: security["ssl-cert"],
+    key: security["ssl-key"],
+    ca: security["ssl-ca"] || undefined,
+    minVersion: security["tls-version"],
+  };
   const hasClusterTls = areSet("cluster-ssl-ca", "cluster-ssl-cert", "cluster-ssl-key");
   if (security["cluster-verify-cn"].length > 0) areSet("cluster-verify-cn", "cluster-ssl-ca");
   const { "cluster-ssl-ca": ca, "cluster-ssl-cert": cert, "cluster-ssl-key": key } = security;
   const names = { ca: "security.cluster-ssl-ca", cert: "security.cluster-ssl-cert", key: "security.cluster-ssl-key" };
   return {
-    clientTls: areSet("ssl-cert", "ssl-key") ? { cert: security["ssl-cert"], key: security["ssl-key"] } : null,
+    clientTls: hasClientTls ? clientTls : null,
     clusterTls: hasClusterTls ? { ca, cert, key, names, transition } : null,
     allowedCommonNames: security["cluster-verify-cn"],
     isRescueMode: security["skip-grant-table"],

@@ -13,7 +13,8 @@ export const sqlServerErrors = {
     ...facts,
     code: 74002,
     message: (cert: string, key: string) => `cannot use the certificate ${cert} with the key ${key}`,
-    workaround: "Set security.ssl-cert and security.ssl-key to readable PEM files that belong together.",
+    workaround:
+      "Set security.ssl-cert and security.ssl-key to readable PEM files that belong together, and check security.ssl-ca if it is set.",
   }),
   clusterUnavailable: define({
     ...facts,

@@ -16,7 +16,7 @@ export const flags: readonly FlagDefinition[] = [
   { name: "tls-transition", kind: "text", help: "while a cluster switches TLS on or off: allow, prefer or off" },
   { name: "config", kind: "text", help: "configuration file; flags override it" },
   { name: "config-check", kind: "boolean", help: "check the configuration and exit" },
-  { name: "config-strict", kind: "boolean", help: "refuse unknown keys instead of warning about them" },
+  { name: "config-strict", kind: "boolean", help: "for TiDB's scripts; unknown keys are always refused" },
   { name: "L", kind: "text", help: "log level: debug, info, warn, error or fatal", defaultText: "info" },
   { name: "log-file", kind: "text", help: "log file", defaultText: "standard error" },
   { name: "log-slow-query", kind: "text", help: "file for slow statements", defaultText: "the log" },

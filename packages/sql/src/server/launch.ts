@@ -2,6 +2,7 @@ import { builtFrom, ConfigError, causeText, FlagError, openToml, parseFlags, typ
 import { releaseVersion } from "../session/variables/definitions.ts";
 import { type Config, readConfig } from "./config.ts";
 import { flags, help } from "./flags.ts";
+import { tidbFlags } from "./tidb-keys.ts";
 
 export type Launch = { readonly kind: "run"; readonly config: Config } | ServerText;
 type ReadFile = (path: string) => string;
@@ -21,7 +22,7 @@ export function launch(argv: readonly string[], readFile: ReadFile): Launch {
 }
 
 function decide(argv: readonly string[], readFile: ReadFile): Launch {
-  const { values, rest } = parseFlags(flags, argv);
+  const { values, rest } = parseFlags([...flags, ...tidbFlags], argv);
   if (rest.length > 0) throw new FlagError(`unexpected argument "${rest[0]}"`);
   if (values.get("help") || values.get("h")) return print(help);
   if (values.get("V") || values.get("version")) return print(versionText());
@@ -30,7 +31,7 @@ function decide(argv: readonly string[], readFile: ReadFile): Launch {
   const path = String(values.get("config") ?? "");
   const config = readConfig(values, openToml(path === "" ? "" : configText(path, readFile), path));
   if (values.get("config-check"))
-    return print([...config.warnings.map((warning) => `ignored: ${warning}`), "config check successful\n"].join("\n"));
+    return print([...config.ignored.map((setting) => `${setting} has no effect`), "config check successful\n"].join("\n"));
   if (config.store === "tikv" && config.endpoints.length === 0) throw new FlagError("-path is required, for example -path 127.0.0.1:2379");
   if (config.store === "memory" && config.endpoints.length > 0)
     throw new FlagError("-store memory does not use a cluster, so it takes no -path");

@@ -24,7 +24,7 @@ export function runTidbServer(argv: readonly string[]): Promise<never> {
     log: (config) => config.log,
     start: (world, config) => {
       world.log.info("starting tidb-server", { store: config.store, pd: config.endpoints.join(",") });
-      for (const problem of config.warnings) world.log.warn("ignoring a configuration key", { problem });
+      for (const setting of config.ignored) world.log.warn("this setting has no effect", { setting });
       if (config.isRescueMode) world.log.warn("security.skip-grant-table is on: root can log in from this machine without a password");
       return startTidbServer(world, config, environmentOf(world, config));
     },
@@ -63,7 +63,8 @@ function slowLogOf(world: World, { slowLogFile, log }: Config): Logger {
 function clientTlsOf({ clientTls }: Config): TlsUpgrade | null {
   if (clientTls === null) return null;
   try {
-    return createTlsUpgrade({ cert: readPemFile(clientTls.cert), key: readPemFile(clientTls.key) });
+    const { cert, key, ca } = clientTls;
+    return createTlsUpgrade({ ...clientTls, cert: readPemFile(cert), key: readPemFile(key), ca: ca && readPemFile(ca) });
   } catch (error) {
     throw sqlServerErrors.badCertificate([clientTls.cert, clientTls.key], error);
   }

@@ -1,11 +1,13 @@
 /** Reads a store's configuration file against the key table, recording each value and its position. */
 import {
+  type ConfigDocument,
   ConfigError,
+  checkKeys,
+  formatConfigProblem,
   type Given,
   isRecord,
   joinPath,
   lineOfPath,
-  nearestWord,
   openToml,
   takeBoolean,
   takeDuration,
@@ -19,7 +21,7 @@ import {
   type Words,
 } from "@skein/base";
 import { storeErrors } from "../errors.ts";
-import { idleSections, type Key, keys, mebibyte, oldNames, type Value } from "./options.ts";
+import { harmlessKeys, type Key, keys, mebibyte, oldNames, unsupportedKeys, type Value } from "./options.ts";
 
 export interface ReadFile {
   readonly values: ReadonlyMap<string, Value>;
@@ -30,11 +32,9 @@ export interface ReadFile {
 
 /** Throws `storeErrors.badConfig`. */
 export function readConfigFile(path: string, readFile: (path: string) => string): ReadFile {
-  const document = open(path, readFile);
+  const { document, idleKeys } = open(path, readFile);
   const values = new Map<string, Value>();
   const places = new Map<string, string>();
-  const warnings: string[] = [];
-  const idleKeys: string[] = [];
   const renamed: (readonly [string, string, Value])[] = [];
   const placeOf = (key: string) => {
     const line = lineOfPath(document, key);
@@ -52,14 +52,10 @@ export function readConfigFile(path: string, readFile: (path: string) => string)
       if (now !== undefined) renamed.push([key, now, take(key, keys[now] as Key, value)]);
       else if (known !== undefined) {
         const taken = take(key, known, value);
-        if (known.isIdle === true && (known.kind === "any" || taken !== known.value)) idleKeys.push(key);
-        if (known.kind === "any") continue;
+        if (known.isIdle === true && taken !== known.value) idleKeys.push(key);
         values.set(key, taken);
         places.set(key, placeOf(key));
-      } else if (prefix === "" && idleSections.has(name)) idleKeys.push(`[${name}]`);
-      else if (isRecord(value) && (prefix !== "" || isSection(key))) walk(value, key);
-      else if (isSection(key)) throw storeErrors.badConfig([placeOf(key), key, `is a table of keys: write [${key}]`]);
-      else warnings.push(storeErrors.unknownOption([placeOf(key), `${isRecord(value) ? `[${key}]` : key}${hint(key)}`]).message);
+      } else if (isRecord(value)) walk(value, key);
     }
   };
   walk(document.value as Readonly<Record<string, unknown>>, "");
@@ -71,31 +67,24 @@ export function readConfigFile(path: string, readFile: (path: string) => string)
     values.set(now, value);
     places.set(now, placeOf(old));
   }
-  if (idleKeys.length > 0) warnings.push(storeErrors.idleOptions([path, idleKeys.join(", ")]).message);
-  return { values, places, warnings };
+  return { values, places, warnings: idleKeys.length === 0 ? [] : [storeErrors.idleOptions([path, idleKeys.join(", ")]).message] };
 }
 
-function open(path: string, readFile: (path: string) => string): ReturnType<typeof openToml> {
+function open(path: string, readFile: (path: string) => string): { readonly document: ConfigDocument; readonly idleKeys: string[] } {
   try {
-    return openToml(readFile(path), path);
+    const document = openToml(readFile(path), path);
+    const known = [...Object.keys(keys), ...Object.keys(oldNames)];
+    return { document, idleKeys: checkKeys(document, { known, harmless: harmlessKeys, unsupported: unsupportedKeys }) };
   } catch (error) {
     if (!(error instanceof ConfigError)) throw storeErrors.badConfig([path, "", "the file cannot be read"], error);
-    const [problem] = error.problems;
+    const [problem, ...others] = error.problems;
     const place = problem?.line === undefined ? path : `${path}:${problem.line}`;
-    throw storeErrors.badConfig([place, problem?.path ?? "", problem?.message ?? error.message]);
+    throw storeErrors.badConfig([
+      place,
+      problem?.path ?? "",
+      [problem?.message ?? error.message, ...others.map(formatConfigProblem)].join("; "),
+    ]);
   }
-}
-
-function isSection(key: string): boolean {
-  return Object.keys(keys).some((each) => each.startsWith(`${key}.`));
-}
-
-/** The most likely intended key: a similar name in this section, or one from another section. */
-function hint(key: string): string {
-  const name = (path: string) => path.slice(path.lastIndexOf(".") + 1);
-  const sections = new Set([...idleSections, ...Object.keys(keys).map((each) => each.slice(0, Math.max(0, each.lastIndexOf("."))))]);
-  const meant = nearestWord(key, [...Object.keys(keys), ...sections]) ?? Object.keys(keys).find((each) => name(each) === name(key));
-  return meant === undefined ? "" : `; do you mean ${meant}?`;
 }
 
 const labelKey = /^[$]?[A-Za-z0-9]([-A-Za-z0-9_./]*[A-Za-z0-9])?$/;
@@ -114,8 +103,6 @@ export function valueOf(known: Key, given: Given, key: string, place: string): V
 function take(known: Key, given: Given): Value {
   const { min, max, isBareMs = false } = known;
   switch (known.kind) {
-    case "any":
-      return "";
     case "text":
       return takeText(given);
     case "bool":
@@ -134,8 +121,6 @@ function take(known: Key, given: Given): Value {
       return takeDuration(given, { min, max, isBareMs });
     case "word":
       return takeWord(given, known.words as Words);
-    case "redaction":
-      return takeRedaction(given);
     case "list":
       return takeList(given);
     case "labels":
@@ -169,13 +154,4 @@ function labelsOfText(source: string): Readonly<Record<string, string>> | null {
     labels[name.trim()] = value.trim();
   }
   return labels;
-}
-
-function takeRedaction(given: Given): boolean | "marker" {
-  if (typeof given.value === "string" && given.value.trim().toLowerCase() === "marker") return "marker";
-  try {
-    return takeBoolean(given);
-  } catch (error) {
-    throw error instanceof ValueRefusal ? new ValueRefusal(`${error.message}, nor "marker"`) : error;
-  }
 }

@@ -64,22 +64,11 @@ wait-for-lock-timeout = "2s"
     });
   });
 
-  test("unknown keys and keys without effect are named in coded warnings", () => {
-    const it = config([], '[server]\nadress = "x"\n[rocksdb]\nmax-open-files = 10\n[nope]\na = 1\n');
-    expect(it.warnings).toEqual([
-      expect.stringMatching(/code=72307.*unknown configuration option server\.adress/),
-      expect.stringMatching(/code=72307.*unknown configuration option \[nope\]/),
-      expect.stringMatching(/code=72308.*ignored by this store: \[rocksdb\],/),
-    ]);
-    // Spelling out a default value causes no warning.
-    const idle = config(
-      [],
-      '[raftstore]\nprevote = true\nstore-pool-size = 4\n[storage.flow-control]\nenable = false\n[security.encryption.master-key]\ntype = "file"\n',
-    );
-    expect(idle.warnings).toEqual([
-      expect.stringContaining(
-        "ignored by this store: raftstore.store-pool-size, storage.flow-control.enable, security.encryption.master-key,",
-      ),
+  test("harmless keys are named in a coded warning, and keys that ask for nothing are accepted", () => {
+    const file = `[rocksdb.defaultcf]\nblock-size = "8KB"\n[raftstore]\nprevote = true\nstore-pool-size = 4\n[storage.flow-control]
+enable = false\n[security]\nredact-info-log = false\nencryption = { data-encryption-method = "plaintext", master-key.type = "plaintext" }`;
+    expect(config([], file).warnings).toEqual([
+      expect.stringMatching(/code=72308.*ignored by this store: \[rocksdb\], storage.flow-control.enable, raftstore.store-pool-size,/),
     ]);
   });
 
@@ -112,6 +101,11 @@ wait-for-lock-timeout = "2s"
     ["[pd]\nendpoints = []", "pd.endpoints"],
     ['[coprocessor]\nregion-split-size = "96MB"\nregion-max-size = "1MB"', "region-max-size"],
     ['[security.encryption]\ndata-encryption-method = "aes256-ctr"', "put the data folder on an encrypted disk"],
+    ['[security.encryption.master-key]\ntype = "file"', "master-key.type"],
+    ['[security]\nredact-info-log = "marker"', 'security.redact-info-log: "marker" is not supported'],
+    ['[security]\ncert-allowed-cn = ["a"]', "needs ca-path"],
+    ['[security]\nkey_path = "k"', "do you mean `security.key-path`?"],
+    ['[rocksdb]\nca-path = "c"', "do you mean `security.ca-path`?"],
     ['[storage]\nengine = "partitioned-raft-kv"', "storage.engine"],
     ["[coprocessor]\nregion-split-keys = 10\nregion-max-keys = 9", "region-max-keys"],
   ])("%j is refused with its name", (file, named) => {
@@ -126,9 +120,9 @@ describe("flags", () => {
   test("print and exit", () => {
     expect(run(["-V"])).toEqual({ kind: "print", text: "TiKV\nRelease Version: x\n" });
     expect(run(["--help"]).kind).toBe("print");
-    expect(run(["--config-check", "--config", "t"], { t: "[server]\nx = 1" })).toEqual({
+    expect(run(["--config-check", "--config", "t"], { t: "[server]\ngrpc-concurrency = 1" })).toEqual({
       kind: "print",
-      text: expect.stringMatching(/^warning: .*code=72307.*server\.x.*\nconfig check successful\n$/),
+      text: expect.stringMatching(/^warning: .*code=72308.*server\.grpc-concurrency.*\nconfig check successful\n$/),
     });
   });
   test("that are not known, or have no value, are refused", () => {
@@ -149,8 +143,6 @@ describe("values are taken as people write them, and as upstream TiKV's sample h
     ["storage.block-cache", "capacity = '2gb'", 2 * 1024 ** 3],
     ["server", "grpc-memory-pool-quota = 34359738368", 32 * 1024 ** 3],
     ["server", "snap-io-max-bytes-per-sec = 0", 100 * 1024 ** 2],
-    ["security", 'redact-info-log = "Marker"', "marker"],
-    ["security", 'redact-info-log = "on"', true],
     ["pd", "retry-max-count = 9223372036854775807", Number.MAX_SAFE_INTEGER],
     ["log", 'level = "WARNING"', "warn"],
     ["log", 'format = "JSON"', "json"],
@@ -179,7 +171,7 @@ describe("values are taken as people write them, and as upstream TiKV's sample h
   });
 });
 
-test("a refusal and a warning name the line, the value and what would be right", () => {
+test("a refusal names the line, the value and what would be right", () => {
   expect(refusal('[raftstore]\n\nraft-heartbeat-ticks = "3"')).toContain(
     'tikv.toml:3: raftstore.raft-heartbeat-ticks: "3" is text; write 3',
   );
@@ -188,11 +180,10 @@ test("a refusal and a warning name the line, the value and what would be right",
   );
   expect(refusal("[raftstore]\nraft-heartbeat-ticks = 20")).toContain("tikv.toml:2: raftstore.raft-election-timeout-ticks: must be");
   expect(refusal('[server]\nadvertise-addr = ":20160"')).toContain('tikv.toml:2: server.advertise-addr: ":20160" has no host');
-  expect(refusal('log = "info"')).toContain("tikv.toml:1: log: is a table of keys: write [log]");
+  expect(refusal('log = "info"')).toContain("tikv.toml:1: log: is a table of keys, such as log.level");
   expect(refusal("[raftstore]\nmax-peer-down-duration = '30 Min'")).toContain('write "30m"');
   expect(refusal('[pd]\nendpoints = ["pd1"]')).toContain('tikv.toml:2: pd.endpoints: "pd1" is not host:port');
-  expect(config([], '[storage]\ndata-dri = "/data"\n[raftstor]\nx = 1').warnings).toEqual([
-    expect.stringContaining("tikv.toml:2: unknown configuration option storage.data-dri; do you mean storage.data-dir?"),
-    expect.stringContaining("tikv.toml:3: unknown configuration option [raftstor]; do you mean raftstore?"),
-  ]);
+  expect(refusal('[storage]\ndata-dri = "/data"\n[raftstor]\nx = 1')).toContain(
+    "tikv.toml:2: storage.data-dri: unknown key; do you mean `storage.data-dir`?; tikv.toml:3: raftstor: unknown key; do you mean `raftstore`?",
+  );
 });

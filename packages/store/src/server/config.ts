@@ -1,11 +1,10 @@
 /**
- * The configuration of a store: defaults, then the file, then flags. Keys are TiKV's. Nothing is silently ignored: a key that is
- * not known warns, and so does an upstream key that has another value than its default and no effect here; a bad value, or one
- * that asks for what this store cannot promise, ends the start.
+ * The configuration of a store: defaults, then the file, then flags. Keys are TiKV's. A harmless key that has no effect here warns; an
+ * unknown key, a bad value, or one that asks for what this store cannot promise, ends the start.
  */
 
 import { parseArgs } from "node:util";
-import { ConfigError, isCodedError, type LogLevel, readTlsFiles, type TlsFilePaths, takeAddress } from "@skein/base";
+import { ConfigError, isCodedError, type LogLevel, readTlsFiles, type ServerLog, type TlsFilePaths, takeAddress } from "@skein/base";
 import type { ServerTls } from "@skein/rpc";
 import { storeErrors } from "../errors.ts";
 import { readConfigFile, valueOf } from "./config-file.ts";
@@ -21,7 +20,7 @@ export interface ServerConfig {
   readonly enableTtl: boolean;
   readonly pdEndpoints: readonly string[];
   /** The level may be changed while the store runs. */
-  readonly log: { level: LogLevel; readonly file: string; readonly format: "text" | "json"; readonly bytesMax: number };
+  readonly log: ServerLog & { level: LogLevel };
   readonly tls: (TlsFilePaths & { readonly allowedCommonNames: readonly string[] }) | null;
   readonly capacityBytes: number;
   /** All values by their dotted keys. */
@@ -195,12 +194,6 @@ function finish(
   if (integer("storage.api-version") !== 1) refuse("storage.api-version", "2 is not supported; this store uses API V1");
   if (get("storage.engine") !== "raft-kv")
     refuse("storage.engine", `${JSON.stringify(get("storage.engine"))} is not supported; use raft-kv`);
-  const method = get("security.encryption.data-encryption-method");
-  if (method !== "plaintext")
-    refuse(
-      "security.encryption.data-encryption-method",
-      `${JSON.stringify(method)} is not supported; put the data folder on an encrypted disk`,
-    );
   const electionTicks = integer("raftstore.raft-election-timeout-ticks");
   if (electionTicks <= integer("raftstore.raft-heartbeat-ticks"))
     refuse("raftstore.raft-election-timeout-ticks", "must be greater than raft-heartbeat-ticks", "raftstore.raft-heartbeat-ticks");
@@ -234,6 +227,8 @@ function finish(
   if (given !== 0 && given !== 3) refuse("security.ca-path", "ca-path, cert-path and key-path must be set together");
   const transition = get("security.tls-transition") as TlsFilePaths["transition"];
   if (given === 0 && transition !== "off") refuse("security.tls-transition", "needs ca-path, cert-path and key-path");
+  const allowedCommonNames = values.get("security.cert-allowed-cn") as readonly string[];
+  if (given === 0 && allowedCommonNames.length > 0) refuse("security.cert-allowed-cn", "needs ca-path, cert-path and key-path");
   return {
     addr,
     advertiseAddr,
@@ -243,9 +238,15 @@ function finish(
     dataDir: get("storage.data-dir"),
     enableTtl: flag("storage.enable-ttl"),
     pdEndpoints: endpoints,
-    log: { level: get("log.level") as LogLevel, file: get("log.file.filename"), format, bytesMax: integer("log.file.max-size") * mebibyte },
-    tls:
-      given === 0 ? null : { ...tls, names, transition, allowedCommonNames: values.get("security.cert-allowed-cn") as readonly string[] },
+    log: {
+      level: get("log.level") as LogLevel,
+      file: get("log.file.filename"),
+      format,
+      bytesMax: integer("log.file.max-size") * mebibyte,
+      backupsMax: integer("log.file.max-backups"),
+      daysMax: integer("log.file.max-days"),
+    },
+    tls: given === 0 ? null : { ...tls, names, transition, allowedCommonNames },
     capacityBytes: integer("raftstore.capacity"),
     values,
     warnings,
@@ -259,7 +260,6 @@ export function configDocument(config: ServerConfig, changed: Readonly<Record<st
   const document: Record<string, unknown> = {};
   for (const [key, given] of config.values) {
     const value = changed[key] ?? given;
-    if (keys[key]?.kind === "any") continue;
     const path = key.split(".");
     let table = document;
     for (const part of path.slice(0, -1)) table = (table[part] ??= {}) as Record<string, unknown>;

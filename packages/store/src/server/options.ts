@@ -1,8 +1,8 @@
 /** The options of a store by their dotted keys: what they are, their defaults, and which of upstream TiKV's have no effect here. */
-import { enumerations, parseDuration, type Words } from "@skein/base";
+import { enumerations, keysIn, parseDuration, type UnsupportedKey, type Words } from "@skein/base";
+import { unsupportedSecurityKeys } from "@skein/placement";
 
-export type Kind =
-  "any" | "text" | "bool" | "integer" | "number" | "size" | "duration" | "list" | "labels" | "word" | "redaction" | "megabytes";
+export type Kind = "text" | "bool" | "integer" | "number" | "size" | "duration" | "list" | "labels" | "word" | "megabytes";
 export type Value = string | boolean | number | readonly string[] | Readonly<Record<string, string>>;
 
 export interface Key {
@@ -31,10 +31,6 @@ const bareDuration = (value: string, min = 0): Key => ({ ...duration(value, min)
 const word = (value: string, words: Words): Key => ({ kind: "word", value, words });
 const orDefault = (key: Key): Key => ({ ...key, isZeroDefault: true });
 const idle = (key: Key): Key => ({ ...key, isIdle: true });
-/** A key that is ignored, whatever its value. */
-const passed: Key = { kind: "any", value: "", isIdle: true };
-const passedKeys = (section: string, names: string): Record<string, Key> =>
-  Object.fromEntries(names.split(/\s+/).map((name) => [section === "" ? name : `${section}.${name}`, passed]));
 
 /** Sizes in bytes, durations in milliseconds. */
 export const keys: Readonly<Record<string, Key>> = {
@@ -42,8 +38,8 @@ export const keys: Readonly<Record<string, Key>> = {
   "log.format": word("text", enumerations.logFormat),
   "log.file.filename": text(),
   "log.file.max-size": { kind: "megabytes", value: 300, min: 1, max: mebibyte },
-  "log.file.max-days": idle(integer(0, 0)),
-  "log.file.max-backups": idle(integer(0, 0)),
+  "log.file.max-days": integer(0, 0),
+  "log.file.max-backups": integer(0, 0),
   "server.addr": text("127.0.0.1:20160"),
   "server.advertise-addr": text(),
   "server.status-addr": text("127.0.0.1:20180"),
@@ -136,17 +132,33 @@ export const keys: Readonly<Record<string, Key>> = {
   "security.cert-allowed-cn": { kind: "list", value: [] },
   "security.tls-transition": word("off", enumerations.tlsTransition),
   "security.trusted-network": bool(false),
-  "security.redact-info-log": idle({ kind: "redaction", value: false }),
-  "security.encryption.data-encryption-method": word("plaintext", {
-    words: ["plaintext", "aes128-ctr", "aes192-ctr", "aes256-ctr", "sm4-ctr"],
-  }),
-  ...passedKeys(
+};
+
+/** Deprecated upstream names and their replacements. */
+export const oldNames: Readonly<Record<string, string>> = {
+  "log-level": "log.level",
+  "log-file": "log.file.filename",
+  "log-format": "log.format",
+  "log-rotation-size": "log.file.max-size",
+  "server.snap-max-write-bytes-per-sec": "server.snap-io-max-bytes-per-sec",
+  "raftstore.region-max-size": "coprocessor.region-max-size",
+  "raftstore.region-split-size": "coprocessor.region-split-size",
+};
+
+/** Upstream TiKV's keys and sections that tune other engines and pools. */
+export const harmlessKeys: readonly string[] = [
+  ...keysIn(
+    "",
+    `rocksdb raftdb raft-engine readpool import backup log-backup cdc resolved-ts resource-metering resource-control
+    causal-ts backup-stream split quota memory metric range-cache-engine in-memory-engine coprocessor-v2 backup-encryption`,
+  ),
+  ...keysIn(
     "",
     `abort-on-panic panic-when-unexpected-key-or-data enable-io-snoop memory-usage-limit memory-usage-high-water slow-log-file
     slow-log-threshold log-rotation-timespan`,
   ),
-  ...passedKeys("log", "enable-timestamp"),
-  ...passedKeys(
+  ...keysIn("log", "enable-timestamp"),
+  ...keysIn(
     "server",
     `grpc-compression-type grpc-gzip-compression-level grpc-min-message-size-to-compress grpc-stream-initial-window-size
     status-thread-pool-size background-thread-count stats-concurrency heavy-load-threshold heavy-load-wait-duration max-recursion-limit
@@ -154,12 +166,13 @@ export const keys: Readonly<Record<string, Key>> = {
     end-point-stream-batch-row-limit end-point-enable-batch-if-possible end-point-slow-log-threshold end-point-max-concurrency
     end-point-perf-level end-point-memory-quota snap-max-total-size snap-min-ingest-size enable-request-batch raft-msg-max-batch-size
     raft-client-queue-size raft-client-grpc-send-msg-buffer raft-client-max-backoff raft-client-initial-reconnect-backoff
-    raft-msg-flush-interval request-batch-enable-cross-command request-batch-wait-duration forward-max-connections-per-address simplify-metrics inspect-network-interval`,
+    raft-msg-flush-interval request-batch-enable-cross-command request-batch-wait-duration forward-max-connections-per-address simplify-metrics inspect-network-interval
+    health-feedback-interval graceful-shutdown-timeout`,
   ),
-  ...passedKeys(
+  ...keysIn(
     "storage",
     `enable-async-apply-prewrite txn-status-cache-capacity background-error-recovery-window memory-quota
-    reserve-raft-space max-key-size gc-ratio-threshold flow-control.enable flow-control.soft-pending-compaction-bytes-limit
+    max-ts reserve-raft-space max-key-size gc-ratio-threshold flow-control.enable flow-control.soft-pending-compaction-bytes-limit
     flow-control.hard-pending-compaction-bytes-limit flow-control.memtables-threshold flow-control.l0-files-threshold
     io-rate-limit.max-bytes-per-sec io-rate-limit.mode io-rate-limit.strict io-rate-limit.total
     io-rate-limit.foreground-read-priority io-rate-limit.foreground-write-priority io-rate-limit.flush-priority
@@ -168,8 +181,8 @@ export const keys: Readonly<Record<string, Key>> = {
     io-rate-limit.other-priority block-cache.num-shard-bits
     block-cache.strict-capacity-limit block-cache.high-pri-pool-ratio block-cache.low-pri-pool-ratio block-cache.memory-allocator`,
   ),
-  ...passedKeys("pd", "update-interval"),
-  ...passedKeys(
+  ...keysIn("pd", "update-interval"),
+  ...keysIn(
     "raftstore",
     `raftdb-path raft-min-election-timeout-ticks raft-max-election-timeout-ticks raft-engine-purge-interval raft-entry-cache-evict
     max-manual-flush-rate raft-reject-transfer-leader-duration region-compact-check-interval region-compact-check-step
@@ -186,56 +199,22 @@ export const keys: Readonly<Record<string, Key>> = {
     reactive-memory-lock-timeout-tick report-region-buckets-tick-interval check-long-uncommitted-interval
     long-uncommitted-base-threshold max-entry-cache-warmup-duration request-voter-replicated-index-interval
     check-peers-availability-interval check-request-snapshot-interval check-then-compact-force-bottommost-level
-    check-then-compact-top-n unreachable-backoff merge-max-log-gap-size unsafe-disable-check-quorum local-read-batch-size
+    check-then-compact-top-n unreachable-backoff merge-max-log-gap-size unsafe-disable-check-quorum sync-log right-derive-when-split periodic-full-compact-start-times
+    periodic-full-compact-start-max-cpu apply-yield-duration apply-yield-write-size inspect-raft-io-interval local-read-batch-size
     dev-assert cleanup-import-sst-interval raft-msg-flush-interval max-apply-unpersisted-log-limit min-pending-apply-region-count
     skip-manual-compaction-in-clean-up-worker`,
   ),
-  ...passedKeys(
+  ...keysIn(
     "coprocessor",
     `consistency-check-method enable-region-bucket region-bucket-size region-size-threshold-for-approximate
     prefer-approximate-bucket region-bucket-merge-size-ratio perf-level`,
   ),
-  ...passedKeys("pessimistic-txn", "enabled in-memory-peer-size-limit in-memory-instance-size-limit"),
-  ...passedKeys("gc", "batch-keys max-write-bytes-per-sec compaction-filter-skip-version-check num-threads auto-compaction"),
-  ...passedKeys(
-    "security",
-    `override-ssl-target encryption.data-key-rotation-period encryption.enable-file-dictionary-log
-    encryption.file-dictionary-rewrite-threshold encryption.master-key encryption.previous-master-key`,
-  ),
-};
+  ...keysIn("pessimistic-txn", "enabled in-memory-peer-size-limit in-memory-instance-size-limit"),
+  ...keysIn("gc", "batch-keys max-write-bytes-per-sec compaction-filter-skip-version-check num-threads auto-compaction"),
+  ...keysIn("security.encryption", "data-key-rotation-period enable-file-dictionary-log file-dictionary-rewrite-threshold"),
+];
 
-/** Deprecated upstream names and their replacements. */
-export const oldNames: Readonly<Record<string, string>> = {
-  "log-level": "log.level",
-  "log-file": "log.file.filename",
-  "log-format": "log.format",
-  "log-rotation-size": "log.file.max-size",
-  "server.snap-max-write-bytes-per-sec": "server.snap-io-max-bytes-per-sec",
-  "raftstore.region-max-size": "coprocessor.region-max-size",
-  "raftstore.region-split-size": "coprocessor.region-split-size",
+export const unsupportedKeys: Readonly<Record<string, UnsupportedKey>> = {
+  ...unsupportedSecurityKeys,
+  "security.override-ssl-target": { off: "", advice: "issue certificates for the stores' addresses" },
 };
-
-/** Sections of other engines and pools. */
-export const idleSections: ReadonlySet<string> = new Set([
-  "rocksdb",
-  "raftdb",
-  "raft-engine",
-  "readpool",
-  "import",
-  "backup",
-  "log-backup",
-  "cdc",
-  "resolved-ts",
-  "resource-metering",
-  "resource-control",
-  "causal-ts",
-  "backup-stream",
-  "split",
-  "quota",
-  "memory",
-  "metric",
-  "range-cache-engine",
-  "in-memory-engine",
-  "coprocessor-v2",
-  "backup-encryption",
-]);

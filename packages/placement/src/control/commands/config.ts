@@ -3,7 +3,7 @@
 import { nearestWord } from "@skein/base";
 import { drAutoSyncItems, scheduleItems } from "../../server/config/core/items.ts";
 import { modeOf } from "../../server/config/core/json-form.ts";
-import { type Command, type CommandContext, failureText } from "../command.ts";
+import { type Command, type CommandContext, CommandFailed, failureText } from "../command.ts";
 import { parseJson, prettyJson, wholeNumber } from "./helpers.ts";
 
 /** Members in the order of their names, as upstream pd-ctl prints JSON that it has parsed. */
@@ -65,6 +65,9 @@ async function setReplicationMode(context: CommandContext): Promise<void> {
   const [mode, key, value] = args;
   if (args.length === 1) return context.post("config/replication-mode", { "replication-mode": mode });
   if (args.length !== 3 || key === undefined || value === undefined || mode === undefined) return context.usage();
+  const isRemoved = key === "wait-sync-timeout" && modeOf(mode) === "dr-auto-sync";
+  const unknown = isRemoved ? null : whyUnknown(mode, key);
+  if (unknown !== null) throw new CommandFailed(`nothing was changed: ${unknown}`);
   let typed: unknown = value;
   if (key === "primary-replicas" || key === "dr-replicas") {
     if (!wholeNumber.test(value))
@@ -72,16 +75,14 @@ async function setReplicationMode(context: CommandContext): Promise<void> {
     typed = Number(value);
   }
   await context.post("config/replication-mode", { [modeOf(mode) ?? mode]: { [key]: typed } });
-  const ignored = whyIgnored(mode, key);
-  if (ignored !== null) context.warn(`warning: nothing was changed: ${ignored}`);
+  if (isRemoved) context.warn("warning: nothing was changed: wait-sync-timeout is ignored; wait-store-timeout sets how long writes wait");
 }
 
 /** The server reports success for items that it does not know, which would hide a typo during an outage. */
-function whyIgnored(mode: string, key: string): string | null {
+function whyUnknown(mode: string, key: string): string | null {
   if (modeOf(mode) !== "dr-auto-sync") return `only dr-auto-sync has items, not ${JSON.stringify(mode)}`;
   const known = Object.keys(drAutoSyncItems);
   if (known.includes(key)) return null;
-  if (key === "wait-sync-timeout") return "wait-sync-timeout is ignored; wait-store-timeout sets how long writes wait";
   const meant = nearestWord(key, known);
   return `there is no item ${JSON.stringify(key)}; ${meant === null ? `the items are ${known.join(", ")}` : `did you mean "${meant}"?`}`;
 }

@@ -2,6 +2,7 @@
 import {
   type ConfigDocument,
   ConfigError,
+  checkKeys,
   enumerations,
   type Given,
   isRecord,
@@ -33,36 +34,40 @@ import {
   scheduleForm,
   schedulersOf,
 } from "./core/json-form.ts";
+import { unsupportedSecurityKeys } from "./security-keys.ts";
 
-/** Keys of the process itself. Those of `passed` are upstream PD's and have no effect here. */
+/** Keys of the process itself. */
 const processKeys = `client-urls peer-urls advertise-client-urls advertise-peer-urls name data-dir force-new-cluster initial-cluster
   initial-cluster-state initial-cluster-token join lease tso-save-interval tso-update-physical-interval cluster-version quota-backend-bytes
   auto-compaction-mode auto-compaction-retention-v2 auto-compaction-retention tick-interval election-interval max-request-bytes log.level
-  log.format log.file.filename metric.address security.cacert-path security.cert-path security.key-path security.cert-allowed-cn
+  log.format log.file.filename log.file.max-size log.file.max-days log.file.max-backups
+  security.cacert-path security.cert-path security.key-path security.cert-allowed-cn
   security.tls-transition security.trusted-network replication-mode.replication-mode`.split(/\s+/);
-const passed = `enable-grpc-gateway max-concurrent-tso-proxy-streamings tso-proxy-recv-from-client-timeout enable-local-tso enable-prevote
-  namespace-classifier log.disable-timestamp log.file.max-size log.file.max-days log.file.max-backups log.file.log-rotate
-  log.file.compression log.development log.disable-caller log.disable-stacktrace log.disable-error-verbose log.sampling
-  log.error-output-path log.timeout metric.job metric.interval security.redact-info-log security.encryption.data-encryption-method
-  security.encryption.data-key-rotation-period dashboard.tidb-cacert-path dashboard.tidb-cert-path dashboard.tidb-key-path
-  dashboard.public-path-prefix dashboard.internal-proxy dashboard.enable-telemetry dashboard.disable-telemetry
-  dashboard.enable-experimental dashboard.disable-custom-prom-addr keyspace.pre-alloc keyspace.wait-region-split
-  keyspace.wait-region-split-timeout keyspace.check-region-split-interval controller.degraded-mode-wait-duration
-  controller.ltb-max-wait-duration controller.ltb-token-rpc-max-delay controller.enable-controller-trace-log
-  schedule.disable-raft-learner schedule.disable-namespace-relocation schedule.store-limit-mode pd-server.trace-region-flow`.split(/\s+/);
+/** Upstream PD's keys and sections that have no effect here. */
+const harmless = `enable-grpc-gateway max-concurrent-tso-proxy-streamings tso-proxy-recv-from-client-timeout enable-prevote
+  namespace-classifier log.disable-timestamp log.file.log-rotate log.file.compression log.development log.disable-caller
+  log.disable-stacktrace log.disable-error-verbose log.sampling log.error-output-path log.timeout metric.job metric.interval
+  security.encryption.data-key-rotation-period dashboard keyspace controller micro-service schedule.disable-raft-learner
+  schedule.disable-namespace-relocation schedule.store-limit-mode schedule.patrol-region-worker-count
+  schedule.enable-heartbeat-breakdown-metrics schedule.enable-heartbeat-concurrent-runner pd-server.trace-region-flow`.split(/\s+/);
+const unsupported = {
+  ...unsupportedSecurityKeys,
+  "enable-local-tso": { off: false },
+  "metric.address": { off: "", advice: "let Prometheus read /metrics on the client port" },
+};
 /** Tables with user-defined keys. */
-const openTables = ["labels", "label-property", "controller.request-unit", "schedule.store-limit", "security.encryption.master-key"];
+const openTables = ["labels", "label-property", "schedule.store-limit"];
 const sections: readonly (readonly [string, SectionForm])[] = [
   ["schedule", scheduleForm],
   ["replication", replicationForm],
   ["pd-server", pdServerForm],
   ["replication-mode.dr-auto-sync", drAutoSyncForm],
 ];
-const known: ReadonlySet<string> = new Set([
+const currentKeys = [
   ...processKeys,
-  ...passed,
+  ...openTables,
   ...sections.flatMap(([section, form]) => Object.keys(form.items).map((key) => `${section}.${key}`)),
-]);
+];
 
 /** Current name → its deprecated upstream name. */
 const oldNames: Readonly<Record<string, string>> = {
@@ -77,7 +82,7 @@ const opposites: Readonly<Record<string, string>> = Object.fromEntries(
     `schedule.disable-${what}`,
   ]),
 );
-const givenUp: ReadonlySet<string> = new Set([...Object.values(oldNames), ...Object.values(opposites)]);
+const known = [...currentKeys, ...Object.values(oldNames), ...Object.values(opposites)];
 /** Advice for removed keys that have no replacement in the file. */
 const instead: Readonly<Record<string, string>> = {
   "schedule.store-balance-rate": "has no effect; set it with `pd-ctl store limit all <rate>`",
@@ -108,19 +113,17 @@ const zeroIsDefault: ReadonlySet<string> = new Set([
 
 export class PdFile {
   readonly #document: ConfigDocument;
-  /** Unknown keys in the file. */
+  /** The file's keys that upstream PD has removed. */
   readonly undefinedItems: readonly string[];
-  /** Sentences that help with them: where they are, and what was most likely meant. */
+  /** A sentence for each key that is ignored. */
   readonly hints: readonly string[];
 
+  /** Throws a `ConfigError` for the keys that are refused. */
   constructor(document: ConfigDocument) {
     this.#document = document;
-    this.undefinedItems = this.#undefinedIn(document.value, "");
-    this.hints = this.undefinedItems.flatMap((key) => {
-      const meant = nearestWord(key, known);
-      const what = instead[key] ?? (meant === null ? null : `unknown key; do you mean ${meant}?`);
-      return what === null ? [] : [`${this.placeOf(key)}: ${key}: ${what}`];
-    });
+    const ignored = checkKeys(document, { known, harmless: [...harmless, ...Object.keys(instead)], unsupported });
+    this.undefinedItems = ignored.filter((key) => key in instead);
+    this.hints = ignored.map((key) => `${this.placeOf(key.replace(/^\[|\]$/g, ""))}: ${key}: ${instead[key] ?? "has no effect"}`);
   }
 
   /** The location of the first of these keys in the file: `pd.toml:3`. */
@@ -274,16 +277,6 @@ export class PdFile {
 
   #valueOf(key: string): unknown {
     return at(this.#document.value, key) ?? (oldNames[key] === undefined ? undefined : at(this.#document.value, oldNames[key]));
-  }
-
-  #undefinedIn(table: unknown, prefix: string): string[] {
-    return Object.entries(isRecord(table) ? table : {}).flatMap(([key, value]) => {
-      const path = `${prefix}${key}`;
-      if (openTables.includes(path) || known.has(path) || givenUp.has(path)) return [];
-      if (isRecord(value)) return this.#undefinedIn(value, `${path}.`);
-      const inside = [...known].find((each) => each.startsWith(`${path}.`));
-      return inside === undefined ? [path] : this.refuse(path, `is a table of keys, such as ${inside}`);
-    });
   }
 }
 

@@ -22,7 +22,7 @@ test("defaults", () => {
   });
 });
 
-test("a file for two data centres: nested labels, the mode, and an unknown item", () => {
+test("a file for two data centres: nested labels, the mode, and a removed item", () => {
   const config = run(
     [],
     `[replication]
@@ -68,6 +68,10 @@ describe("what is refused, in one line", () => {
       "pd.toml:3: isolation-level must be one of location-labels or empty",
     ],
     ["[log]\nlevel = 'loud'", 'pd.toml:2: log.level: "loud" is not one of debug, info, warn, error, fatal'],
+    ["[replication]\nmax-replica = 5", "pd.toml:2: replication.max-replica: unknown key; do you mean `replication.max-replicas`?"],
+    ["[security]\nallowed = []", "pd.toml:2: security.allowed: unknown key; remove it"],
+    ["[security]\ncert-allowed-cn = ['a']", "pd.toml:2: security.cert-allowed-cn: needs cacert-path, cert-path and key-path"],
+    ["[security.encryption]\ndata-encryption-method = 'sm4-ctr'", expect.stringContaining('"sm4-ctr" is not supported')],
     ['lease = "3"', 'pd.toml:1: lease: "3" is text; write 3'],
     ['[schedule]\n[replication]\nmax-replicas = "3"', 'pd.toml:3: replication.max-replicas: "3" is text; write 3'],
     ["lease = 3\nlease = 4", expect.stringMatching(/^pd\.toml:2: /)],
@@ -106,15 +110,16 @@ describe("what is refused, in one line", () => {
       message: "log directory shouldn't be the subdirectory of data directory",
     });
     expect(launch(["-client-urls", "127.0.0.1:2379"])).toMatchObject({ kind: "refuse" });
+    expect(launch(["-metrics-addr", "a:9091"])).toMatchObject({ message: expect.stringContaining("-metrics-addr is not supported") });
     expect(launch(["-V"])).toEqual({ kind: "print", what: "version" });
   });
 });
 
 test("config-check", () => {
   expect(launch(["-config", "pd.toml", "--config-check"])).toEqual({ kind: "checked", message: "config check successful" });
-  expect(launch(["-config", "pd.toml", "--config-check"], "nosuch = 1\n[schedule]\nfoo = 2")).toEqual({
+  expect(launch(["-config", "pd.toml", "--config-check"], "enable-local-tso = false\n[dashboard]\nenable-telemetry = false")).toEqual({
     kind: "checked",
-    message: "Config contains undefined item: nosuch, schedule.foo",
+    message: "pd.toml:2: [dashboard]: has no effect\nconfig check successful",
   });
 });
 
@@ -201,13 +206,13 @@ max-replicas = 0
     ]);
   });
 
-  test("a key that is not known is named with its line and the nearest one", () => {
-    expect(launch(["-config", "pd.toml", "-config-check"], "\n[schedule]\nregion-schedule-limt = 3\nstore-balance-rate = 5")).toEqual({
+  test("a key that upstream PD has removed is named with its line and what replaces it", () => {
+    expect(launch(["-config", "pd.toml", "-config-check"], "\n[schedule]\nstore-balance-rate = 5")).toEqual({
       kind: "checked",
       message: [
-        "Config contains undefined item: schedule.region-schedule-limt, schedule.store-balance-rate",
-        "pd.toml:3: schedule.region-schedule-limt: unknown key; do you mean schedule.region-schedule-limit?",
-        "pd.toml:4: schedule.store-balance-rate: has no effect; set it with `pd-ctl store limit all <rate>`",
+        "Config contains undefined item: schedule.store-balance-rate",
+        "pd.toml:3: schedule.store-balance-rate: has no effect; set it with `pd-ctl store limit all <rate>`",
+        "config check successful",
       ].join("\n"),
     });
   });

@@ -1,4 +1,4 @@
-/** pd-server's configuration file and flags. Flags win over the file; unknown keys are warned of, bad values are refused. */
+/** pd-server's configuration file and flags. Flags win over the file; unknown keys and bad values are refused. */
 import {
   ConfigError,
   enumerations,
@@ -10,6 +10,7 @@ import {
   type ParsedFlags,
   parseFlags,
   readTlsFiles,
+  type ServerLog,
   type TlsFilePaths,
   takeWord,
 } from "@skein/base";
@@ -63,14 +64,13 @@ export interface PdConfig {
   readonly electionIntervalMs: number;
   /** The labels of this member's host. */
   readonly labels: Readonly<Record<string, string>>;
-  readonly metricsAddr: string;
-  readonly log: { readonly level: LogLevel; readonly file: string; readonly format: "text" | "json" };
+  readonly log: ServerLog;
   readonly tls: TlsPaths | null;
   readonly isTrustedNetwork: boolean;
   readonly dynamic: DynamicConfig;
-  /** Unknown keys in the file. */
+  /** The file's keys that upstream PD has removed. */
   readonly undefinedItems: readonly string[];
-  /** Hints about those keys. */
+  /** A sentence for each key that is ignored. */
   readonly hints: readonly string[];
 }
 
@@ -95,7 +95,7 @@ export const pdFlags: readonly FlagDefinition[] = [
   { name: "advertise-peer-urls", kind: "text", help: "where other members find this one (default: the peer URLs)" },
   { name: "initial-cluster", kind: "text", help: "members of a new cluster: n1=http://host:2380,n2=…" },
   { name: "join", kind: "text", help: "client URLs of a running cluster to join" },
-  { name: "metrics-addr", kind: "text", help: "ignored: metrics are served at /metrics on the client port" },
+  { name: "metrics-addr", kind: "text", help: "must be empty: metrics are served at /metrics on the client port" },
   { name: "L", kind: "text", help: "log level: debug, info, warn, error, fatal (default info)" },
   { name: "log-file", kind: "text", help: "log to this file instead of standard error" },
   { name: "tls-transition", kind: "text", help: "while a cluster switches TLS on or off: allow, prefer or off" },
@@ -124,8 +124,7 @@ export function launchPd(
     } catch (error) {
       throw error instanceof ConfigRefusal ? withPlace(error, file, path) : error;
     }
-    if (isSet("config-check"))
-      return { kind: "checked", message: config.undefinedItems.length > 0 ? warningOf(config) : "config check successful" };
+    if (isSet("config-check")) return { kind: "checked", message: [...warningsOf(config), "config check successful"].join("\n") };
     return { kind: "run", config };
   } catch (error) {
     if (error instanceof ConfigError && error.problems[0]?.kind === "encoding")
@@ -137,8 +136,8 @@ export function launchPd(
 }
 
 /** Upstream PD's message, followed by advice. */
-export function warningOf(config: Pick<PdConfig, "undefinedItems" | "hints">): string {
-  return [undefinedText(config.undefinedItems), ...config.hints].join("\n");
+export function warningsOf({ undefinedItems, hints }: PdConfig): readonly string[] {
+  return undefinedItems.length === 0 ? hints : [undefinedText(undefinedItems), ...hints];
 }
 
 function undefinedText(items: readonly string[]): string {
@@ -225,6 +224,7 @@ function configOf(file: PdFile, flags: ParsedFlags["values"], env: { readonly ho
   const logFile = text("log-file", "log.file.filename");
   if (logFile !== "" && isInside(absolute(env.cwd, dataDir), absolute(env.cwd, logFile)))
     refuse(`${inFile("log.file.filename")}log directory shouldn't be the subdirectory of data directory`);
+  const logMebibytes = file.integer("log.file.max-size");
   const leaseS = file.integer("lease") ?? 5;
   const updateMs = file.durationMs("tso-update-physical-interval") ?? 50;
   const nameOf = (key: string) => `${inFile(key)}${key}`;
@@ -238,6 +238,9 @@ function configOf(file: PdFile, flags: ParsedFlags["values"], env: { readonly ho
     refuse(
       `${inFile("security.cacert-path", "security.cert-path", "security.key-path")}security: cacert-path, cert-path and key-path must be given together`,
     );
+  const certAllowedCn = file.list("security.cert-allowed-cn") ?? [];
+  if (ca === "" && certAllowedCn.length > 0) file.refuse("security.cert-allowed-cn", "needs cacert-path, cert-path and key-path");
+  if (textOf(flags, "metrics-addr") !== "") refuse("-metrics-addr is not supported; let Prometheus read /metrics on the client port");
   return {
     name,
     dataDir,
@@ -261,9 +264,15 @@ function configOf(file: PdFile, flags: ParsedFlags["values"], env: { readonly ho
     tickIntervalMs: file.durationMs("tick-interval") ?? 500,
     electionIntervalMs: file.durationMs("election-interval") ?? 3000,
     labels: file.texts("labels"),
-    metricsAddr: text("metrics-addr", "metric.address"),
-    log: { level: logLevel, file: logFile, format: file.word("log.format", fileWords.logFormat) ?? "text" },
-    tls: ca === "" ? null : { ca, cert, key, names, transition, certAllowedCn: file.list("security.cert-allowed-cn") ?? [] },
+    log: {
+      level: logLevel,
+      file: logFile,
+      format: file.word("log.format", fileWords.logFormat) ?? "text",
+      bytesMax: logMebibytes && logMebibytes * 1024 ** 2,
+      backupsMax: file.integer("log.file.max-backups"),
+      daysMax: file.integer("log.file.max-days"),
+    },
+    tls: ca === "" ? null : { ca, cert, key, names, transition, certAllowedCn },
     isTrustedNetwork: (flags.get("trusted-network") ?? file.flag("security.trusted-network")) === true,
     dynamic: dynamicOf(file),
     undefinedItems: file.undefinedItems,
@@ -303,7 +312,7 @@ export function configJson(config: PdConfig, dynamic: DynamicConfig, logLevel: s
     log: { level: logLevel, format: config.log.format, file: { filename: config.log.file } },
     "tso-save-interval": formatDuration(config.tsoSaveIntervalMs),
     "tso-update-physical-interval": formatDuration(config.tsoUpdateIntervalMs),
-    metric: { job: config.name, address: config.metricsAddr, interval: "15s" },
+    metric: { job: config.name, address: "", interval: "15s" },
     schedule: shown["schedule"],
     replication: shown["replication"],
     "pd-server": shown["pd-server"],
