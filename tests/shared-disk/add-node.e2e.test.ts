@@ -1,4 +1,5 @@
 /** The eleven steps of adding a node, with DM's command lines and file layouts, while both old nodes take writes. */
+import { readFile } from "node:fs/promises";
 import { expect, test } from "vitest";
 import { patiently, query, sharedDiskCluster } from "../support/shared-disk-cluster.ts";
 
@@ -13,7 +14,7 @@ test("1. export the DCR", async () => {
 
 test("2. add the new node's log files", async () => {
   const statement = "alter database add node logfile '+DMLOG/log/DSC2_log01.log' size 256, '+DMLOG/log/DSC2_log02.log' size 256;\n";
-  const session = await first.run("./disql SYSDBA/DMdba_123@192.168.56.102:5236", statement);
+  const session = await first.run(`./disql SYSDBA/${first.endpoint.password.reveal()}@192.168.56.102:5236`, statement);
   expect(session).toContain("服务器[192.168.56.102:5236]:处于普通打开状态");
   expect(session).toContain("SQL> 操作已执行");
 
@@ -23,6 +24,16 @@ test("2. add the new node's log files", async () => {
 
   const listing = await first.run("./dmasmtool DCR_INI=/home/data/dmdcr.ini", "ls +DMLOG/log\n");
   expect(listing.match(/DSC\d_log0\d\.log/g)).toHaveLength(6);
+});
+
+test("a password on the command line is not left in the process list", async () => {
+  const password = first.endpoint.password.reveal();
+  for (const line of [`disql SYSDBA/${password}@10.0.2.101`, `dmasmtool DCR_INI=/home/data/dmdcr.ini USERID=ASMSYS/${password}`]) {
+    const tool = first.spawn(line);
+    await tool.printed(/(SQL|ASM)>/);
+    expect(await readFile(`/proc/${tool.child.pid}/cmdline`, "utf8")).toMatch(/^(disql|dmasmtool)\0*$/);
+    await tool.kill("SIGKILL");
+  }
 });
 
 test("3 to 6. edit the configuration files", async () => {

@@ -47,7 +47,7 @@ test("the tools leave a running database alone", async () => {
 
 test("when the control node is killed, the other fails no statement, takes its clients and changes the schema", async () => {
   await first.write("/home/data/dm_svc.conf", "dsc=(10.0.2.101,10.0.2.102)\nEP_SELECTOR=(1)\n");
-  const disql = first.spawn("disql SYSDBA/DMdba_123@dsc");
+  const disql = first.spawn(`disql SYSDBA/${first.endpoint.password.reveal()}@dsc`);
   await disql.ask("select NAME from V$INSTANCE;", /DSC0/);
   await first.servers.DB?.kill("SIGKILL");
   await disql.ask("select 1;\nselect NAME from V$INSTANCE;", /\[-70065\].*DSC1/s);

@@ -58,11 +58,7 @@ export async function hostCluster(hosts: TestHosts, { isElaborate = false } = {}
   }
   await write(0, "dmdcr_cfg.ini", files.dcrConfigIni(layout, [0, 1]));
   await write(0, "asmcmd.txt", files.formatScript(layout));
-  await write(
-    0,
-    "dminit.ini",
-    files.initIni(layout).replace(files.example.password, () => password),
-  );
+  await write(0, "dminit.ini", `SYSDBA_PWD = ${password}\n${files.initIni(layout)}`);
   await write(0, "dmcssm.ini", files.monitorIni([0, 1]));
   const disks = files.diskSizesMb(layout).map((sizeMb, index) => `truncate -s ${sizeMb}M /dev/raw/raw${index + 1}`);
   await run(0, `mkdir /mnt/shared/raw; ${disks.join("; ")}; dmasmcmd SCRIPT_FILE=asmcmd.txt RET_FLAG=1`);

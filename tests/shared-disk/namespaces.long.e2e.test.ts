@@ -2,7 +2,7 @@
 import { readFile, rm } from "node:fs/promises";
 import { join } from "node:path";
 import { nodeWorld, skeinFolder } from "@skein/base";
-import { groupTypes, type LocalNode } from "@skein/shared-disk";
+import { groupTypes, type LocalNode, monitorLine } from "@skein/shared-disk";
 import { expect, test } from "vitest";
 import { namespaceHosts, patiently, query, rejoin, sharedDiskCluster } from "../support/shared-disk-cluster.ts";
 
@@ -38,6 +38,14 @@ async function swapDisk(lost: string, added: string, sizeMb: number): Promise<vo
   await using disk = await nodeWorld().disk.open(first.realPath(added), { create: true });
   await disk.truncate(sizeMb * 2 ** 20);
 }
+
+test("a monitor on a host that is no node yet sees the cluster, and changes it only after a login", async () => {
+  await third.write("/home/data/cssm/dmcssm.ini", await first.read("/home/data/cssm/dmcssm.ini"));
+  await first.run("dmasmtoolm DCR_INI=/home/data/dmdcr.ini RET_FLAG=1", "password chosen\n");
+  const output = await third.run(monitorLine, "show\ncss stop\nlogin ASMSYS/chosen\ncss stop\n");
+  expect(output).toMatch(/DSC1 .*\[-11822\].*Login success.*CSS STOP execute success/s);
+  expect(await second.run(monitorLine, "css startup\n")).toContain("CSS STARTUP execute success");
+});
 
 test("a node is added", () =>
   harming(null, async () => {

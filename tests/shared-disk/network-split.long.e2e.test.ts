@@ -15,7 +15,7 @@ async function expectSplit(winner: LocalNode, loser: LocalNode): Promise<void> {
   await loser.servers.DB?.printed(/VTD_CMD_SYS_HALT/);
   // Only a client on the same host is sure to reach the winner.
   const table = `test.won_by_${winner.seqno}`;
-  const disql = `disql ${example.user}/${example.password}@${innerHost(winner.seqno)}:${example.port}`;
+  const disql = `disql ${example.user}/${winner.endpoint.password.reveal()}@${innerHost(winner.seqno)}:${example.port}`;
   await winner.run(disql, `create table ${table} (id int primary key);\ninsert into ${table} values (1);\ncommit;\n`);
   await loser[Symbol.asyncDispose]();
   await network.heal();

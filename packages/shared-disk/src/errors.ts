@@ -76,6 +76,12 @@ export const errors = {
       `${reason}；请释放该端口，或检查本服务的 MAL_HOST、MAL_PORT、DCR_EP_HOST 和 DCR_EP_PORT`,
     ),
   ),
+  notMember: defineError(-11821, () =>
+    text(
+      "the server at this address has another key; check the address, and that both hosts have the same shared disks",
+      "该地址上的服务器使用其他密钥；请检查地址，并确认两台主机使用相同的共享磁盘",
+    ),
+  ),
   notFound: defineError(-2405, (path: string) => text(`file or directory [${path}] does not exist`, `文件或目录[${path}]不存在`)),
   cannotOpen: defineError(-4546, (path: string, reason: string) =>
     text(

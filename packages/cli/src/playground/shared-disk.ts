@@ -58,7 +58,8 @@ export async function playSharedDisk(context: CommandContext, { name, ...layout 
 function introduce(screen: Screen, { endpoint: { host, port, user, password } }: LocalNode, { name, folder }: SharedDiskOptions): void {
   screen.say(`ready: disks, configuration files and logs are in ${folder}`);
   screen.say(`connect: ${asTyped("disql")} ${user}/${password.reveal()}@${host}:${port}`);
-  screen.say(`     or: mysql -h ${host} -P ${port} -u ${user} -p${password.reveal()} test`);
+  screen.say(`     or: mysql -h ${host} -P ${port} -u ${user} -p test`);
+  screen.say("the password was generated and is in no file");
   screen.say(`control it from a second terminal: ${ctlLine(name)} add-node | kill DSC1 | monitor why | restart DSC1 | check`);
   screen.say("the tools call node N 10.0.2.(101+N), as its files do; where they say to start a server, use ctl restart");
 }

@@ -1,12 +1,11 @@
 /** What changing commands collect before they plan. Nothing here changes a host. */
 import { dirname, join } from "node:path";
-import { Semaphore } from "@skein/base";
+import { Secret, Semaphore } from "@skein/base";
 import { operationErrors } from "../errors/operation-errors.ts";
 import { readText } from "../home/files.ts";
 import { dmApi } from "../members/dm-api.ts";
 import { pdApi } from "../members/pd-api.ts";
 import { apiAddressOf } from "../members/readiness.ts";
-import { generatePassword } from "../members/root-password.ts";
 import { packageName } from "../mirror/core/manifests.ts";
 import { openRepository, type Release } from "../mirror/repository.ts";
 import type { PackagesOf } from "../plan/files.ts";
@@ -94,7 +93,7 @@ export async function rendererOf({ world, isDryRun, output }: Context, cluster: 
   const inputs = await loadRenderInputs(world, cluster, { isDryRun });
   const isNeeded = instancesOf(topology).some((one) => one.role === "grafana" && needsPassword(topology, one));
   if (!isNeeded || isDryRun || inputs.viewerPassword !== undefined) return createRenderer({ ...cluster, inputs });
-  const [file, password] = [viewerPasswordFileOf(cluster), generatePassword(world.random)];
+  const [file, password] = [viewerPasswordFileOf(cluster), Secret.generate(world.random).reveal()];
   await world.disk.makeFolder(cluster.folder);
   await world.disk.writeFileAtomic(file, `${password}\n`, { mode: 0o600 });
   const message = `The topology has no password for grafana, or a well-known one. It gets '${password}', which is kept in ${file}.`;

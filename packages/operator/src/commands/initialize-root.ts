@@ -1,8 +1,8 @@
 /** The first start of a SQL server gives root a password, and so does `start --init`. */
 import { join } from "node:path";
-import { isCodedError } from "@skein/base";
+import { isCodedError, Secret } from "@skein/base";
 import { operationErrors } from "../errors/operation-errors.ts";
-import { generatePassword, openRootSession } from "../members/root-password.ts";
+import { openRootSession } from "../members/root-password.ts";
 import type { Cluster } from "../run/cluster-store.ts";
 import type { Instance } from "../topology/types.ts";
 import type { Context } from "./command.ts";
@@ -34,7 +34,7 @@ export async function initializeRoot(context: Context, cluster: Cluster, started
       server,
       flags.number("wait-timeout") * 1000,
     );
-    const password = generatePassword(world.random);
+    const password = Secret.generate(world.random).reveal();
     // Shown first, so that no failure can leave a password that nobody knows. `print` bypasses the audit log.
     output.print(output.isJson ? JSON.stringify({ root_password: password }) : `The new password is: '${password}'.`);
     await session.setPassword(password);

@@ -1,5 +1,5 @@
 import { type Duplex, duplexPair } from "node:stream";
-import { type Random, unlessAborted } from "@skein/base";
+import { unlessAborted } from "@skein/base";
 import { operationErrors } from "../errors/operation-errors.ts";
 import { type Host, mustRun } from "../remote/host.ts";
 import { quote } from "../remote/quote.ts";
@@ -7,16 +7,7 @@ import { listenHost } from "../render/scene.ts";
 import { socketOf } from "../render/servers.ts";
 import type { Instance, Topology } from "../topology/types.ts";
 
-/** No look-alikes, and nothing that a shell, a URL or a YAML file would need quoted. */
-const alphabets = ["abcdefghijkmnpqrstuvwxyz", "ABCDEFGHJKLMNPQRSTUVWXYZ", "23456789"];
 const accessDenied = 1045;
-
-/** Has every kind of character that password policies ask for. */
-export function generatePassword(random: Random): string {
-  const characters = alphabets.join("").split("");
-  const part = (kind: string) => [kind.split(""), ...Array.from({ length: 5 }, () => characters)].map((from) => random.pick(from)).join("");
-  return alphabets.map(part).join("_");
-}
 
 export interface RootSession extends Disposable {
   setPassword(password: string): Promise<void>;

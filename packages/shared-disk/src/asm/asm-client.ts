@@ -11,7 +11,7 @@ import type { Catalog } from "./core/catalog.ts";
 import { resolvePath } from "./core/paths.ts";
 import { DataDisks, loadPathOf } from "./data-disks.ts";
 import { asmErrors } from "./errors.ts";
-import { type AsmRecord, type ClientCalls, callMsMax } from "./protocol.ts";
+import { type AsmRecord, asmCredential, type ClientCalls, callMsMax } from "./protocol.ts";
 
 export interface AsmClientOptions {
   readonly dcrPaths: readonly string[];
@@ -53,18 +53,22 @@ export async function connectToAsm(tool: Tool, options: AsmClientOptions): Promi
   const { config } = await registry.latestState();
   const record = await registry.disks.read<AsmRecord>(places.asm);
   const address = options.address ?? endpointOf(config, "ASM", options.seqno);
-  if (!record || !address) throw asmErrors.connectionLost(endpointName(config, "ASM", options.seqno));
+  if (typeof record?.token !== "string" || !address) throw asmErrors.connectionLost(endpointName(config, "ASM", options.seqno));
   return await openAsmClient(tool, address, record.token, new DataDisks(tool, loadPathOf(config, options.seqno), options.lease));
 }
 
 /** The client owns `disks`. It outlives the tool's signal, because a server still writes while it stops. */
-export async function openAsmClient({ world }: Tool, { host, port }: Address, token: number, disks: DataDisks): Promise<AsmClient> {
+async function openAsmClient({ world }: Tool, { host, port }: Address, token: string, disks: DataDisks): Promise<AsmClient> {
   await using starting = new AsyncDisposableStack();
   starting.use(disks);
   const tasks = starting.use(new TaskGroup());
   const lost = () => asmErrors.connectionLost(formatAddress({ host, port }));
   const connection = starting.use(
-    await connectForCalls<ClientCalls>(world, { host, port }, { oguid: token, signal: tasks.signal, lost, callMsMax }),
+    await connectForCalls<ClientCalls>(
+      world,
+      { host, port },
+      { credential: asmCredential(token), signal: tasks.signal, lost, greetMsMax: callMsMax, callMsMax },
+    ),
   );
   await connection.call("ping", {});
   tasks.spawn(async (signal) => {

@@ -3,6 +3,7 @@ import { causeText, isRecord, type Logger, TaskGroup, type World } from "@skein/
 import type { Address } from "../config/address.ts";
 import type { View } from "../dcr/core/view.ts";
 import { errors } from "../errors.ts";
+import { admit } from "../link/handshake.ts";
 import type { Silence } from "../link/link.ts";
 import type { WriteLease } from "../member/write-lease.ts";
 import type { FailedDisk } from "../voting/core/heartbeat.ts";
@@ -22,7 +23,7 @@ export interface AsmNodeOptions {
   /** For the changes to files and disk groups that this node's clients ask for. */
   readonly fileLog: Logger;
   readonly seqno: number;
-  readonly token: number;
+  readonly token: string;
   readonly disks: DataDisks;
   readonly lease: Pick<WriteLease, "guard">;
   readonly malAddressOf: (seqno: number) => Address;
@@ -115,10 +116,14 @@ export class AsmNode implements AsyncDisposable {
   }
 
   #serve(stream: Duplex, handle: (name: string, request: Readonly<Record<string, unknown>>) => Promise<unknown>): void {
-    answerCalls(this.#options.world, stream, async ({ oguid, name, request }) => {
-      if (oguid !== this.#options.token || !isRecord(request)) throw asmErrors.denied();
-      return await handle(String(name), request);
-    });
+    const { world, token } = this.#options;
+    const demand = () => ({ key: token, refusal: errors.notMember });
+    admit(world, stream, demand, () =>
+      answerCalls(world, stream, async ({ name, request }) => {
+        if (!isRecord(request)) throw errors.syntax(String(name));
+        return await handle(String(name), request);
+      }),
+    );
   }
 
   async #ask(seqno: number, name: string, request: unknown): Promise<unknown> {

@@ -1,5 +1,6 @@
 import { Simulation } from "@skein/sim";
 import { expect, test } from "vitest";
+import { admit } from "../link/handshake.ts";
 import { answerCalls } from "../voting/css-connection.ts";
 import { AsmPeer } from "./asm-peer.ts";
 import { asmErrors } from "./errors.ts";
@@ -8,8 +9,9 @@ import { asmErrors } from "./errors.ts";
 async function callDuringCut(name: string) {
   const simulation = new Simulation({ seed: 1 });
   const [server, address] = [simulation.world("server"), { host: "server", port: 7236 }];
-  await server.network.listen(address, (stream) => answerCalls(server, stream, async () => "done"));
-  const peer = new AsmPeer(simulation.world("client"), address, 1);
+  const demand = () => ({ key: "key", refusal: asmErrors.denied });
+  await server.network.listen(address, (stream) => admit(server, stream, demand, () => answerCalls(server, stream, async () => "done")));
+  const peer = new AsmPeer(simulation.world("client"), address, "key");
   await simulation.pass(1000);
   simulation.network.isCut = () => true;
   const outcome = peer.call(name, {}).catch((error: unknown) => error);

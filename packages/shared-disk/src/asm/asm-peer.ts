@@ -3,7 +3,7 @@ import { type Address, formatAddress } from "../config/address.ts";
 import { stalledMsMax } from "../link/link.ts";
 import { type CssConnection, connectForCalls } from "../voting/css-connection.ts";
 import { asmErrors } from "./errors.ts";
-import { callMsMax, isRepeatable } from "./protocol.ts";
+import { asmCredential, callMsMax, isRepeatable } from "./protocol.ts";
 
 type AnyCalls = Record<string, (request: unknown) => unknown>;
 
@@ -19,7 +19,7 @@ export class AsmPeer implements AsyncDisposable {
   #line: { readonly connection: CssConnection<AnyCalls>; openChanges: number } | undefined;
   #heardMs: number;
 
-  constructor(world: World, { host, port }: Address, token: number) {
+  constructor(world: World, { host, port }: Address, token: string) {
     this.#world = world;
     this.#heardMs = world.clock.monotonicMs();
     this.#lost = () => asmErrors.connectionLost(formatAddress({ host, port }));
@@ -55,9 +55,10 @@ export class AsmPeer implements AsyncDisposable {
   }
 
   /** Calls `replace` when the connection stalls. It is kept until the changes that cannot be repeated are answered. */
-  async #stayConnected(address: Address, token: number, signal: AbortSignal, replace: () => void): Promise<void> {
+  async #stayConnected(address: Address, token: string, signal: AbortSignal, replace: () => void): Promise<void> {
     const { clock } = this.#world;
-    using connection = await connectForCalls<AnyCalls>(this.#world, address, { oguid: token, signal, lost: this.#lost, callMsMax });
+    const options = { credential: asmCredential(token), signal, lost: this.#lost, greetMsMax: stalledMsMax, callMsMax };
+    using connection = await connectForCalls<AnyCalls>(this.#world, address, options);
     const line = { connection, openChanges: 0 };
     const onStall = () => {
       replace();

@@ -12,6 +12,7 @@ import { places } from "../dcr/core/layout.ts";
 import type { Resize, View } from "../dcr/core/view.ts";
 import { Registry } from "../dcr/registry.ts";
 import { errors } from "../errors.ts";
+import { newKey } from "../link/handshake.ts";
 import { joinCluster } from "../member/join-cluster.ts";
 import type { Member, MemberHandlers, MemberHealth } from "../member/member.ts";
 import { text } from "../text.ts";
@@ -70,7 +71,7 @@ class AsmMember implements MemberHandlers {
     this.#mal = mal;
   }
 
-  async start(): Promise<void> {
+  async start(view: View): Promise<void> {
     const { tool, registry, member, resources } = this.#around;
     const { world } = tool;
     const { lease } = member;
@@ -78,8 +79,11 @@ class AsmMember implements MemberHandlers {
     const saveRecord = (record: AsmRecord) => lease.guard(() => registry.disks.write(places.asm, record));
     const readRecord = async () => {
       const stored = await registry.disks.read<AsmRecord>(places.asm);
-      const record = stored ?? { token: world.random.u32() * 2 ** 21 + (world.random.u32() >>> 11), currentDisks: {} };
-      if (!stored) await saveRecord(record);
+      if (typeof stored?.token === "string") return stored;
+      // Release 0.2.0 stored a short number and sent it in clear. It can be replaced only while no other ASM server runs.
+      if (stored && (view.kind !== "start" || view.control !== seqno)) throw asmErrors.olderGroup();
+      const record = { token: newKey(world.random), currentDisks: stored?.currentDisks ?? {} };
+      await saveRecord(record);
       return record;
     };
     const { token } = await readRecord();

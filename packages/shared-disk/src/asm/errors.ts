@@ -108,6 +108,12 @@ export const asmErrors = {
   noCurrentDisk: defineError(-11102, (name: string) =>
     text(`no up-to-date disk of group [${name}] can be used; reconnect its disks`, `磁盘组[${name}]没有可用的最新磁盘，请重新连接磁盘`),
   ),
+  olderGroup: defineError(-11108, () =>
+    text(
+      "the running ASM servers are of an older release; stop the whole cluster, and start every node with this one",
+      "正在运行的 ASM 服务器是旧版本；请停止整个集群，再用当前版本启动所有节点",
+    ),
+  ),
   denied: defineError(-11103, () =>
     text("ASM login refused; check DCR_INI and USERID=ASMSYS/password", "ASM 登录失败，请检查 DCR_INI 和 USERID=ASMSYS/密码"),
   ),

@@ -1,14 +1,17 @@
 /** A client calls the ASM server of its own node, which passes the call to the control node. File data takes neither way. */
+import type { Credential } from "../link/handshake.ts";
 import type { Catalog, Layout } from "./core/catalog.ts";
 import type { LabeledDisk } from "./data-disks.ts";
 
 /** ASM's record in the DCR. */
 export interface AsmRecord {
-  /** Sent with every call: only a program that can read the shared disks may change them through ASM. */
-  readonly token: number;
+  /** The key that clients and peers prove: only a program that can read the shared disks may change them through ASM. */
+  readonly token: string;
   /** By group, the disks with the latest catalog. Without it, a mirror that missed writes could pass for current after a restart. */
   readonly currentDisks: Readonly<Record<string, readonly string[]>>;
 }
+
+export const asmCredential = (token: string): Credential => ({ claim: {}, keyOf: () => token });
 
 export interface NewDisk {
   readonly path: string;

@@ -17,6 +17,8 @@ export interface LabelRequest {
   /** The whole disk by default. */
   readonly sizeMb: number | undefined;
   readonly isOldFormat: boolean;
+  /** Also erases a disk of a disk group. */
+  readonly isForced: boolean;
 }
 
 const megabyte = 1024 * 1024;
@@ -41,7 +43,9 @@ export async function labelDisk(tool: Tool, request: LabelRequest): Promise<void
   const { sizeMb = wholeMb } = request;
   const neededMb = Math.max(sizeMb, kind === "DATA" ? sizeMbMin.data : sizeMbMin.system);
   if (Math.min(sizeMb, wholeMb) < neededMb) throw dcrErrors.tooSmall(path, neededMb);
-  await refuseIfLive(tool, await inspectDisk(tool, path));
+  const found = await inspectDisk(tool, path);
+  await refuseIfLive(tool, found);
+  if (found.label?.group && !request.isForced) throw dcrErrors.holdsData(path, found.label.group);
   const name = `DMASM${request.name}`;
   await disk.writeHeader(null);
   await writeLabel(disk.device, { kind, name, version: isOldFormat ? 4099 : 4100, sizeMb, createdMs: tool.world.clock.nowMs(), group: "" });

@@ -2,6 +2,7 @@ import { Secret } from "@skein/base";
 import { readArguments } from "../config/arguments.ts";
 import { runConsole, withoutPasswords } from "../config/console.ts";
 import type { Tool } from "../config/tool.ts";
+import { withPassword } from "../dcr/password.ts";
 import { errors } from "../errors.ts";
 import { text } from "../text.ts";
 import { createEmptyFile, labelDisk, listDisks } from "./disk-commands.ts";
@@ -26,21 +27,22 @@ const label =
       name: one("name"),
       sizeMb: one("mb") ? Number(one("mb")) : undefined,
       isOldFormat: one("flag") === "1",
+      isForced: one("force") !== "",
     });
 
 const folders = ({ one }: Values) => one("dirs").split(/\s*,\s*/);
 
 const commands: Readonly<Record<string, Run>> = {
   "create emptyfile|emptydisk <path> size <mb>": (tool, { one }) => createEmptyFile(tool, one("path"), Number(one("mb"))),
-  "create dcrdisk <path> <name> [<mb>] [op_type=<flag>]": label("DCR"),
-  "create votedisk <path> <name> [<mb>] [op_type=<flag>]": label("VOTE"),
-  "create dcrvdisk <path> <name> [<mb>] [op_type=<flag>]": label("DCRV"),
-  "create asmdisk <path> <name> [<mb>] [op_type=<flag>]": label("DATA"),
-  "init dcrdisk <path> from <ini> identified by <password>": (tool, { one }) =>
-    initRegistry(tool, one("path"), one("ini"), new Secret(one("password"))),
+  "create dcrdisk <path> <name> [<mb>] [op_type=<flag>] [<force>]": label("DCR"),
+  "create votedisk <path> <name> [<mb>] [op_type=<flag>] [<force>]": label("VOTE"),
+  "create dcrvdisk <path> <name> [<mb>] [op_type=<flag>] [<force>]": label("DCRV"),
+  "create asmdisk <path> <name> [<mb>] [op_type=<flag>] [<force>]": label("DATA"),
+  "init dcrdisk <path> from <ini> [identified by <password>]": (tool, { one }) =>
+    withPassword(tool, "ASMSYS", new Secret(one("password")), (password) => initRegistry(tool, one("path"), one("ini"), password)),
   "init votedisk <path> from <ini>": (tool, { one }) => initVoting(tool, one("path"), one("ini")),
-  "create system diskgroup asmdisk <paths...> attribute config=<ini>, passwd=<password>": (tool, { one, list }) =>
-    createSystemGroup(tool, list("paths"), one("ini"), new Secret(one("password"))),
+  "create system diskgroup asmdisk <paths...> attribute config=<ini> [, passwd=<password>]": (tool, { one, list }) =>
+    withPassword(tool, "ASMSYS", new Secret(one("password")), (password) => createSystemGroup(tool, list("paths"), one("ini"), password)),
   "export dcrdisk|dcrvdisk <path> to <ini>": (tool, { one, list }) => exportRegistry(tool, list("path"), one("ini")),
   "import dcrdisk|dcrvdisk <ini> to <paths...>": (tool, { one, list }) => importRegistry(tool, list("paths"), one("ini")),
   "extend dcrdisk|dcrvdisk <paths...> from <ini>": (tool, { one, list }) => extendRegistry(tool, list("paths"), one("ini"), false),

@@ -7,7 +7,7 @@ import type { ClusterState } from "../dcr/core/cluster-state.ts";
 import { checkImport, extensionOf, isSameConfig, oddities } from "../dcr/core/config-changes.ts";
 import { configFileOf, formatConfig } from "../dcr/core/format-config.ts";
 import { offlineWriter } from "../dcr/core/layout.ts";
-import { type ConfigFile, parseConfig, unknownKeys } from "../dcr/core/parse-config.ts";
+import { type ConfigFile, parseConfig } from "../dcr/core/parse-config.ts";
 import { dcrErrors } from "../dcr/errors.ts";
 import { Registry } from "../dcr/registry.ts";
 import { lockForTool } from "../dcr/tool-lock.ts";
@@ -16,15 +16,7 @@ import { VotingFile } from "../voting/voting-file.ts";
 import { refuseWhileRunning } from "./offline.ts";
 
 export async function readConfigFile(tool: Tool, path: string): Promise<ConfigFile> {
-  const file = parseConfig(await readIni(tool, path));
-  for (const key of unknownKeys(file.config))
-    tool.say(
-      text(
-        `[WARNING]${path}: unknown key ${key} has no effect; check its spelling and its section`,
-        `[WARNING]${path}: 未知配置项 ${key} 不起作用，请检查拼写和所在的节`,
-      ),
-    );
-  return file;
+  return parseConfig(await readIni(tool, path));
 }
 
 export async function exportRegistry(tool: Tool, disks: readonly string[], path: string): Promise<void> {

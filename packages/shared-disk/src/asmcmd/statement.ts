@@ -25,6 +25,6 @@ function patternOf(part: string): string {
   if (part === "]") return ")?";
   const [, name, dots] = /^<(\w+)(\.\.\.)?>$/.exec(part) ?? [];
   if (name === undefined) return ` (?:${part})`;
-  const value = { mb: "\\d{1,9}", flag: "[01]" }[name] ?? "(?:'[^ ]+|[^ ,=']+)";
+  const value = { mb: "\\d{1,9}", flag: "[01]", force: "force" }[name] ?? "(?:'[^ ]+|[^ ,=']+)";
   return ` (?<${name}>${value}${dots ? `(?: , ${value})*` : ""})`;
 }

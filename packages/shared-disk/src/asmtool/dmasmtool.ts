@@ -7,6 +7,7 @@ import { runConsole, withoutPasswords } from "../config/console.ts";
 import { type DcrIni, dcrIniOf } from "../config/dcr-ini.ts";
 import { readIni } from "../config/read-ini.ts";
 import type { Tool } from "../config/tool.ts";
+import { asmsysPassword } from "../dcr/password.ts";
 import { changePassword, readRegistry } from "../dcr/read-registry.ts";
 import { errors } from "../errors.ts";
 import { text } from "../text.ts";
@@ -20,7 +21,10 @@ const keywords = {
   DCR_INI: text("the path of dmdcr.ini", "dmdcr.ini 的路径"),
   HOST: text("the host of another node's ASM server", "其他节点 ASM 服务器的地址"),
   PORT_NUM: text("its port", "其端口号"),
-  USERID: text("ASMSYS/password, required with HOST", "ASMSYS/密码，指定 HOST 时必填"),
+  USERID: text(
+    "ASMSYS/password, or ASMSYS with DM_PASSWORD; required with HOST",
+    "ASMSYS/密码，或 ASMSYS 加 DM_PASSWORD；指定 HOST 时必填",
+  ),
   SCRIPT_FILE: text("read the commands from this file", "从该文件读取命令"),
   RET_FLAG: text("1: stop at the first failure, with exit code 1", "1: 出错即退出，返回码为 1"),
 };
@@ -78,7 +82,7 @@ export async function runCommand(session: Session, commands: Commands, statement
 
 async function logIn(tool: Tool, ini: DcrIni, args: Arguments<keyof typeof keywords>): Promise<AsmClient> {
   if (!args.has("HOST")) return await connectOnceStarted(tool, ini);
-  const [, password] = /^ASMSYS\/(.*)$/is.exec(args.required("USERID")) ?? [];
-  if (password === undefined || !(await readRegistry(tool, ini.dcrPaths)).isPassword(new Secret(password))) throw asmErrors.denied();
+  const password = asmsysPassword(tool, args.required("USERID"));
+  if (password === null || !(await readRegistry(tool, ini.dcrPaths)).isPassword(password)) throw asmErrors.denied();
   return await connectOnceStarted(tool, { ...ini, address: { host: args.required("HOST"), port: Number(args.required("PORT_NUM")) } });
 }

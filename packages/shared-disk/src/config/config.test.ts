@@ -47,43 +47,11 @@ test("GBK is ignored in comments, and read in values only if a setting names it"
   await expect(read("a = \xd6\xd0")).rejects.toThrow("a.ini:1: not UTF-8; for GBK, set DM_INI_ENCODING=GBK");
 });
 
-test("a key that is one slip away from a missing one is reported once", async () => {
-  const tool = testTool(withFile("EXTENT_SIZE = 1\nPAGE_SZIE = 16\nLOG_PATH1 = /a"));
+test("of a key that is set twice the last value counts, and the other is reported once", async () => {
+  const tool = testTool(withFile("N = 1\nN = 2\nN = 2"));
   const { top } = await readIni(tool, "a.ini");
-  for (const key of ["PAGE_SIZE", "PAGE_SIZE", "LOG_PATH", "LOG_SIZE"]) expect(top.optional(key)).toBeUndefined();
-  expect(tool.output()).toBe("warning: a.ini:2: PAGE_SZIE is ignored; did you mean PAGE_SIZE?\n");
-});
-
-test("a line that has no effect is reported: a value that is set again, a misspelt item of a list, a key in the wrong place", async () => {
-  const tool = testTool(withFile("N = 1\nN = 2\nN = 2\nLOG_PATH = /a\nLOG_PATH = /b\nLOG_PTAH = /c\n[DSC0]\nPAGE_SIZE = 16"));
-  const { top } = await readIni(tool, "a.ini");
-  expect([top.optional("N"), top.all("LOG_PATH"), top.optional("PAGE_SIZE")]).toEqual(["2", ["/a", "/b"], undefined]);
-  expect(tool.output().trimEnd().split("\n")).toEqual([
-    "warning: a.ini:1: N is ignored; line 3 sets it again",
-    "warning: a.ini:6: LOG_PTAH is ignored; did you mean LOG_PATH?",
-    "warning: a.ini:8: PAGE_SIZE is ignored; move it above the first section",
-  ]);
-});
-
-test("numbered items of a list are reported", async () => {
-  const tool = testTool(withFile("LOG_PATH = /a\nLOG_PATH2 = /b\nlog_path_03 = /c"));
-  expect((await readIni(tool, "a.ini")).top.all("LOG_PATH")).toEqual(["/a"]);
-  expect(tool.output().trimEnd().split("\n")).toEqual([
-    "warning: a.ini:2: LOG_PATH2 is ignored; repeat LOG_PATH without a number",
-    "warning: a.ini:3: LOG_PATH_03 is ignored; repeat LOG_PATH without a number",
-  ]);
-});
-
-test("a line that was meant to override a key is reported although the key is there", async () => {
-  const tool = testTool(withFile("PORT_NUM = 1\nPROT_NUM = 2\n[DSC0]\nPORT_NUM = 3"));
-  expect((await readIni(tool, "a.ini")).top.optional("PORT_NUM")).toBe("1");
-  expect(tool.output()).toMatch(/a.ini:2: PROT_NUM is ignored.*\n.*a.ini:4: PORT_NUM is ignored/);
-});
-
-test("a key of the sections that stands above them is reported once", async () => {
-  const tool = testTool(withFile("PORT_NUM = 1\n[DSC0]\n[DSC1]"));
-  for (const section of (await readIni(tool, "a.ini")).sections) expect(section.optional("PORT_NUM")).toBeUndefined();
-  expect(tool.output()).toBe("warning: a.ini:1: PORT_NUM is ignored; move it into a section\n");
+  expect([top.optional("N"), top.optional("N")]).toEqual(["2", "2"]);
+  expect(tool.output()).toBe("warning: a.ini:1: N is ignored; line 3 sets it again\n");
 });
 
 test("a wrong item of a list is named by its own line", async () => {

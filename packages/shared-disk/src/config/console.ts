@@ -68,7 +68,7 @@ export function wordsOf(statement: string): Word[] {
 }
 
 export function withoutPasswords(statement: string): string {
-  return statement.replace(/\b(identified\s+by|passw(?:or)?d|login)\b.+/is, "$1 ******");
+  return statement.replace(/\b(identified\s+by|passw(?:or)?d|login|asmsys)\b.+/is, "$1 ******");
 }
 
 export function formatFailure({ code, text: { en, zh } }: Failure): Text {

@@ -2,7 +2,7 @@
 import { posix } from "node:path";
 import { text } from "../text.ts";
 import { type Address, parseAddress } from "./address.ts";
-import type { Ini } from "./ini.ts";
+import { type Ini, refuseUnread } from "./ini.ts";
 
 export interface CssmIni {
   readonly oguid: number;
@@ -13,7 +13,7 @@ export interface CssmIni {
   readonly logSpaceMb: number;
 }
 
-export function cssmIniOf({ file, top }: Ini): CssmIni {
+export function cssmIniOf({ file, top, sections }: Ini): CssmIni {
   const written = top.all("CSSM_CSS_IP");
   const addresses = (written.length === 0 ? [top.required("CSSM_CSS_IP")] : written).map((value) => {
     const address = parseAddress(value);
@@ -21,11 +21,13 @@ export function cssmIniOf({ file, top }: Ini): CssmIni {
     return address;
   });
   const isUnlimited = top.integer("CSSM_LOG_SPACE_LIMIT", { min: 0, max: 4096, default: 0 }) === 0;
-  return {
+  const settings = {
     oguid: top.integer("CSSM_OGUID", { min: 1, max: Number.MAX_SAFE_INTEGER }),
     addresses,
     logPath: top.optional("CSSM_LOG_PATH") ?? posix.dirname(file),
     logFileMb: top.integer("CSSM_LOG_FILE_SIZE", { min: 16, max: 2048, default: 64 }),
     logSpaceMb: isUnlimited ? 0 : top.integer("CSSM_LOG_SPACE_LIMIT", { min: 256, max: 4096 }),
   };
+  refuseUnread({ top, sections }, { CSSM_MESSAGE_CHECK: "harmless" });
+  return settings;
 }

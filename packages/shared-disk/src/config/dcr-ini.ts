@@ -1,6 +1,6 @@
 /** dmdcr.ini: which node this host is, and where the cluster's registry is. */
 import { text } from "../text.ts";
-import { type Ini, type IniEntry, type IniSection, nodeCountMax, portRange } from "./ini.ts";
+import { type IgnorableKeys, type Ini, type IniEntry, type IniSection, nodeCountMax, portRange, refuseUnread } from "./ini.ts";
 
 export interface DcrIni {
   readonly file: string;
@@ -15,7 +15,6 @@ export interface DcrIni {
   /** Cuts a host off from the shared disks. It gets the host and the seqno as arguments. */
   readonly fenceCommand: string | undefined;
   readonly cssPort: number | undefined;
-  readonly asmPort: number | undefined;
   readonly checkCssActive: boolean;
   readonly crashCheckOptCount: number;
   readonly entries: readonly IniEntry[];
@@ -27,8 +26,13 @@ export interface Restart {
   readonly command: string | undefined;
 }
 
-export function dcrIniOf({ file, top }: Ini): DcrIni {
-  return {
+const ignorable: IgnorableKeys = {
+  "DMDCR_(ASM_TRACE_LEVEL|MESSAGE_CHECK|IPC_CONTROL|NEED_PRE_LOAD|AU_PRE_LOAD_NUM|ASM_MAX_FILE_OPEN)": "harmless",
+  DMDCR_AUTO_RBL_TIME: ["0"],
+};
+
+export function dcrIniOf({ file, top, sections }: Ini): DcrIni {
+  const settings = {
     file,
     dcrPaths: top.paths("DMDCR_PATH"),
     seqno: top.integer("DMDCR_SEQNO", { min: 0, max: nodeCountMax - 1 }),
@@ -38,11 +42,12 @@ export function dcrIniOf({ file, top }: Ini): DcrIni {
     linkCheckIp: top.optional("DMDCR_LINK_CHECK_IP"),
     fenceCommand: top.optional("DMDCR_FENCE_CMD"),
     cssPort: top.optionalInteger("DMDCR_CSS_PORT", portRange),
-    asmPort: top.optionalInteger("DMDCR_ASM_PORT", portRange),
     checkCssActive: top.flag("DMDCR_CHECK_CSS_ACTIVE", false),
     crashCheckOptCount: top.integer("DMDCR_CRASH_CHECK_OPT_COUNT", { min: 0, max: 30, default: 0 }),
     entries: top.entries,
   };
+  refuseUnread({ top, sections }, ignorable);
+  return settings;
 }
 
 function restartOf(top: IniSection, type: "ASM" | "DB"): Restart {

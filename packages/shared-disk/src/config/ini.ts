@@ -24,6 +24,14 @@ export interface IntegerRange {
   readonly default?: number;
 }
 
+/**
+ * The keys of DM that a file may have although nothing reads them, by a pattern for their names. Each is harmless with any value,
+ * or with the listed ones, which ask for nothing but what Skein does anyway.
+ */
+export type IgnorableKeys = Readonly<Record<string, "harmless" | readonly string[]>>;
+
+export const off: readonly string[] = ["0", "N"];
+
 type Warn = (warning: Text) => void;
 
 export const portRange = { min: 1024, max: 65534 } as const;
@@ -31,7 +39,7 @@ export const nodeCountMax = 8;
 
 export function parseIni(content: string, file: string, warn?: Warn): Ini {
   const sections: IniSection[] = [];
-  const top = new IniSection(file, "", 1, warn, sections);
+  const top = new IniSection(file, "", 1, warn);
   const lines = content.split(/\r\n?|\n/);
   if (content.includes("\0"))
     throw errors.badIni(
@@ -52,11 +60,39 @@ export function parseIni(content: string, file: string, warn?: Warn): Ini {
       );
     const [, name] = /^\[([^\]]+)\](?:#.*)?$/.exec(line) ?? [];
     const [, key, value = ""] = /^([^\s=[]+)\s*=\s*(.*)$/.exec(line) ?? [];
-    if (name !== undefined) sections.push(new IniSection(file, name.trim(), index + 1, warn, [top]));
+    if (name !== undefined) sections.push(new IniSection(file, name.trim(), index + 1, warn));
     else if (key !== undefined) (sections.at(-1) ?? top).entries.push({ key: key.toUpperCase(), value, line: index + 1 });
     else throw errors.badIni(place, text("expected KEY = VALUE or [SECTION]", "应为 KEY = VALUE 或 [SECTION]"));
   }
   return { file, top, sections };
+}
+
+/** Call it once the file has been read. Any key that nobody has asked for is an error, unless it is ignorable or has no value. */
+export function refuseUnread({ top, sections }: Pick<Ini, "top" | "sections">, ignorable: IgnorableKeys): void {
+  for (const section of [top, ...sections])
+    for (const entry of section.entries) {
+      if (entry.value === "" || section.asked.has(entry.key)) continue;
+      const [, values] = Object.entries(ignorable).find(([names]) => new RegExp(`^(${names})$`).test(entry.key)) ?? [];
+      if (values === "harmless" || values?.some((value) => sameName(value, entry.value.replace(/#.*/, "")))) continue;
+      const elsewhere = (section === top ? sections : [top]).some(({ asked }) => asked.has(entry.key));
+      throw section.problem(entry.key, whyRefused(entry.key, section, values, elsewhere), entry.value);
+    }
+}
+
+function whyRefused(key: string, { name, asked }: IniSection, values: readonly string[] | undefined, isMisplaced: boolean): Text {
+  if (values !== undefined)
+    return text(
+      `is supported only with the value ${values[0]}; set that, or remove the line`,
+      `仅支持取值 ${values[0]}；请改为该值或删除此行`,
+    );
+  if (isMisplaced)
+    return name === ""
+      ? text("belongs in a section; move it there", "应位于节中，请将它移到节中")
+      : text("belongs above the first section; move it there", "应位于第一个节之前，请将它移过去");
+  const meant = nearestWord(key, asked, 2) ?? [...asked].find((each) => each === key.replace(/_?\d+$/, ""));
+  return meant === undefined
+    ? text("is not supported here; remove the line", "在此处不受支持，请删除此行")
+    : text(`is not supported; did you mean ${meant}?`, `不受支持，是否应为 ${meant}？`);
 }
 
 export function sameName(a: string, b: string): boolean {
@@ -70,13 +106,11 @@ export class IniSection {
   readonly name: string;
   readonly line: number;
   readonly entries: IniEntry[] = [];
+  /** The keys that have been asked for. */
+  readonly asked = new Set<string>();
   readonly #warn: Warn | undefined;
-  readonly #others: readonly IniSection[];
-  readonly #reported = new Set<IniEntry>();
 
-  /** `others`: where its keys may stand by mistake; the sections for the top of a file, and the top for a section. */
-  constructor(file: string, name: string, line: number, warn?: Warn, others: readonly IniSection[] = []) {
-    this.#others = others;
+  constructor(file: string, name: string, line: number, warn?: Warn) {
     this.#warn = warn;
     this.file = file;
     this.name = name;
@@ -84,19 +118,21 @@ export class IniSection {
   }
 
   all(key: string): string[] {
-    for (const entry of this.entries)
-      if (entry.key !== key && entry.key.replace(/_?\d+$/, "") === key)
-        this.#warnOfIgnored(entry, text(`repeat ${key} without a number`, `请重复使用 ${key}，不要加编号`));
-    this.#warnOfStrays(key);
+    this.asked.add(key);
     return this.entries.filter((entry) => entry.key === key).map((entry) => entry.value);
   }
 
   optional(key: string): string | undefined {
     const last = this.entries.findLast((entry) => entry.key === key);
-    this.#warnOfStrays(key);
-    if (last !== undefined)
-      for (const entry of this.entries.filter((each) => each.key === key && each.value !== last.value))
-        this.#warnOfIgnored(entry, text(`line ${last.line} sets it again`, `第 ${last.line} 行再次设置了它`));
+    if (last !== undefined && !this.asked.has(key))
+      for (const { line } of this.entries.filter((each) => each.key === key && each.value !== last.value))
+        this.#warn?.(
+          text(
+            `warning: ${this.file}:${line}: ${key} is ignored; line ${last.line} sets it again`,
+            `警告：${this.file}:${line}：${key} 已被忽略，第 ${last.line} 行再次设置了它`,
+          ),
+        );
+    this.asked.add(key);
     return last?.value || undefined;
   }
 
@@ -165,27 +201,6 @@ export class IniSection {
   problem(key: string, what: Text, value?: string): DscError {
     const subject = this.name === "" ? key : `[${this.name}] ${key}`;
     return errors.badIni(this.#placeOf(key, value), text(`${subject} ${what.en}`, `${subject} ${what.zh}`));
-  }
-
-  /** DM has hundreds of keys that mean nothing here, so only one that is a single slip away from the wanted key counts as misspelt. */
-  #warnOfStrays(wanted: string): void {
-    if (this.#warn === undefined) return;
-    const unnumbered = (key: string) => key.replaceAll(/\d/g, "");
-    for (const entry of this.entries)
-      if (unnumbered(entry.key) !== unnumbered(wanted) && nearestWord(wanted, [entry.key], 1) !== null)
-        this.#warnOfIgnored(entry, text(`did you mean ${wanted}?`, `是否应为 ${wanted}？`));
-    const move =
-      this.name === ""
-        ? text("move it above the first section", "请将它移到第一个节之前")
-        : text("move it into a section", "请将它移到节中");
-    for (const other of this.#others) for (const entry of other.entries) if (entry.key === wanted) other.#warnOfIgnored(entry, move);
-  }
-
-  #warnOfIgnored(entry: IniEntry, why: Text): void {
-    if (this.#reported.has(entry)) return;
-    this.#reported.add(entry);
-    const place = `${this.file}:${entry.line}`;
-    this.#warn?.(text(`warning: ${place}: ${entry.key} is ignored; ${why.en}`, `警告：${place}：${entry.key} 已被忽略，${why.zh}`));
   }
 
   #placeOf(key: string, value?: string): string {

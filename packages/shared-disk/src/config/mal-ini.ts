@@ -1,6 +1,6 @@
 /** dmmal.ini and dmasvrmal.ini: the addresses at which the instances of a group reach each other. */
 import { text } from "../text.ts";
-import { type Ini, portRange, sameName } from "./ini.ts";
+import { type IgnorableKeys, type Ini, portRange, refuseUnread, sameName } from "./ini.ts";
 
 export interface MalIni {
   readonly file: string;
@@ -20,6 +20,11 @@ export interface MalInstance {
   readonly servicePort: number | undefined;
 }
 
+const ignorable: IgnorableKeys = {
+  "MAL_(LOGIN_TIMEOUT|BUF_SIZE|SYS_BUF_SIZE|VPOOL_SIZE|COMPRESS_LEVEL|MESSAGE_CHECK|TEMP_PATH)": "harmless",
+  "MAL_(CHECK_TIMEOUT|USE_RDMA|DW_PORT|INST_DW_PORT|LINK_MAGIC)": ["0"],
+};
+
 export function malIniOf({ file, top, sections }: Ini): MalIni {
   const instances: MalInstance[] = [];
   for (const section of sections) {
@@ -34,12 +39,14 @@ export function malIniOf({ file, top, sections }: Ini): MalIni {
     const servicePort = section.optionalInteger("MAL_INST_PORT", portRange);
     instances.push({ section: section.name, name, host, port, serviceHost: section.optional("MAL_INST_HOST"), servicePort });
   }
-  return {
+  const mal = {
     file,
     checkIntervalSeconds: top.integer("MAL_CHECK_INTERVAL", { min: 0, max: 1800, default: 30 }),
     connectFailSeconds: top.integer("MAL_CONN_FAIL_INTERVAL", { min: 2, max: 1800, default: 10 }),
     instances,
   };
+  refuseUnread({ top, sections }, ignorable);
+  return mal;
 }
 
 export function findInstance(mal: MalIni, name: string): MalInstance | undefined {

@@ -16,6 +16,8 @@ export interface Tool {
   readonly hostName: string;
   /** Of this host's network interfaces that are up and have a carrier. */
   readonly runningAddresses: () => string[];
+  /** The IP addresses that a host name or an address stands for; none if the name is unknown. */
+  readonly addressesOf: (host: string) => Promise<string[]>;
   /** Prints a line in the user's language. */
   readonly say: (line: Text | string) => void;
   /** `2024-12-18 16:49:23.812`, in the local time zone. */

@@ -82,6 +82,18 @@ export const cssErrors = {
       `${name} 在 3 秒内写过心跳，对活动节点请使用 ep halt`,
     ),
   ),
+  loginNeeded: defineError(-11822, () =>
+    text(
+      "nothing was changed: this machine is no node of the cluster; first type login ASMSYS/password, or run dmcssm on a node",
+      "未做任何修改: 本机不是集群节点；请先执行 login ASMSYS/密码，或在集群节点上运行 dmcssm",
+    ),
+  ),
+  wrongPassword: defineError(-11823, () =>
+    text(
+      "login refused; use the ASMSYS password from init dcrdisk, or set a new one with password in dmasmtool on a node",
+      "登录失败；请使用 init dcrdisk 时的 ASMSYS 密码，或在集群节点的 dmasmtool 中用 password 设置新密码",
+    ),
+  ),
   wrongOguid: defineError(-11819, () =>
     text("CSSM_OGUID differs from the cluster's DCR_OGUID; correct dmcssm.ini", "CSSM_OGUID 与集群的 DCR_OGUID 不一致，请修改 dmcssm.ini"),
   ),

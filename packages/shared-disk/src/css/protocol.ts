@@ -21,6 +21,28 @@ export type CssCalls = DoorbellCalls & {
   startup(request: { readonly type: MemberType }): null;
 };
 
+/**
+ * A member has proved the key on the shared disks. An operator is a monitor on a host of the cluster, or one that has proved the
+ * password of ASMSYS. Any other monitor is a guest.
+ */
+export type CssRole = "member" | "operator" | "guest";
+
+const monitors = ["operator", "guest"] as const;
+
+/** Who may make each call. A guest only reads the cluster's status. */
+export const cssCallers: Readonly<Record<keyof CssCalls, readonly CssRole[]>> = {
+  ring: ["member"],
+  listen: ["member"],
+  register: monitors,
+  status: monitors,
+  diskProblems: monitors,
+  notes: monitors,
+  monitors,
+  order: ["operator"],
+  autoRestart: ["operator"],
+  startup: ["operator"],
+};
+
 export interface CssStatus {
   readonly seqno: number;
   readonly isControl: boolean;
@@ -37,6 +59,7 @@ export interface Note {
 }
 
 export interface MonitorInfo {
+  readonly role: CssRole;
   readonly id: number;
   readonly connectedMs: number;
   readonly address: string;

@@ -20,7 +20,6 @@ test.each([
   ["DSC1_log01", "DSC0_log01", "DSC0_log01.log is used twice"],
   ["log_path", "#", "[DSC0] LOG_PATH must be given at least twice"],
   ["main = +DMDATA", "main = /data", "dminit.ini:7: MAIN must be an ASM path"],
-  ["SYSDBA_PWD", "#", "SYSDBA_PWD is missing"],
 ])("dminit.ini with %s replaced by %s is refused", (from, to, message) => {
   expect(() => initIniOf(parseIni(written.replace(from, to), "dminit.ini"))).toThrow(message);
 });

@@ -1,6 +1,6 @@
-/** dm.ini: the settings of one instance. DM has hundreds more; they are accepted and have no effect. */
+/** dm.ini: the settings of one instance. */
 import { posix } from "node:path";
-import { type Ini, type IniSection, type IntegerRange, portRange } from "../config/ini.ts";
+import { type IgnorableKeys, type Ini, type IniSection, type IntegerRange, off, portRange, refuseUnread } from "../config/ini.ts";
 import { text } from "../text.ts";
 
 interface Parameter extends IntegerRange {
@@ -41,10 +41,24 @@ export interface DmIni {
   readonly values: Readonly<Record<ParameterName, number>>;
 }
 
-export function dmIniOf({ file, top }: Ini): DmIni {
+/** The harmless ones size or tune parts of DM that this engine lacks. */
+const ignorable: IgnorableKeys = {
+  "SYSTEM_PATH|MAL_INI|TEMP_(PATH|SIZE)|BAK_PATH|TRACE_PATH": "harmless",
+  "MAX_OS_MEMORY|MEMORY_(POOL|N_POOLS|TARGET|EXTENT_SIZE)|MAX_BUFFER|KEEP|RECYCLE|(HUGE_)?BUFFER_POOLS|RECYCLE_POOLS|HUGE_BUFFER":
+    "harmless",
+  "(FAST_POOL|FAST_ROLL)_PAGES|(SORT|HJ|HAGR|DICT|RLOG)_(BUF|BUF_GLOBAL|BLK)_SIZE|(CACHE|VM|SESS|RLOG)_POOL_(SIZE|TARGET)": "harmless",
+  "(WORKER|TASK)_THREADS|IO_THR_GROUPS|CKPT_(RLOG_SIZE|DIRTY_PAGES|INTERVAL|FLUSH_RATE|FLUSH_PAGES)|USE_PLN_POOL|ENABLE_MONITOR":
+    "harmless",
+  "DSC_(N_CTLS|N_POOLS|USE_SBT|TRX_CMT_LSN_SYNC|TRX_VIEW_SYNC|GBS_REVOKE_OPT|FREQ_INTERVAL|FREQ_CONFLICT|CRASH_RECV_POLICY|ENABLE_MONITOR)":
+    "harmless",
+  "ENABLE_(ENCRYPT|AUDIT|LOCAL_OSAUTH|REMOTE_OSAUTH)|SVR_LOG|PWD_POLICY|(MPP|TIMER|REP)_INI|DSC_HALT_SYNC|COMMIT_WRITE_NOWAIT": off,
+  COMPATIBLE_MODE: ["4", "0"],
+};
+
+export function dmIniOf({ file, top, sections }: Ini): DmIni {
   const controlPath = asmPathOf(top, "CTL_PATH");
   const hasTls = (top.optional("SSL_CERT") ?? top.optional("SSL_KEY")) !== undefined;
-  return {
+  const ini = {
     file,
     instanceName: top.identifier("INSTANCE_NAME"),
     controlPath,
@@ -55,6 +69,8 @@ export function dmIniOf({ file, top }: Ini): DmIni {
     tls: hasTls ? { cert: top.path("SSL_CERT"), key: top.path("SSL_KEY") } : null,
     values: Object.fromEntries(parameterNames.map((name) => [name, top.integer(name, parameters[name])])) as DmIni["values"],
   };
+  refuseUnread({ top, sections }, ignorable);
+  return ini;
 }
 
 /** Paths are written to ini files, where a blank could begin a comment. */

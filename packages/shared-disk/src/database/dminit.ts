@@ -3,16 +3,18 @@ import type { Random, Secret } from "@skein/base";
 import { type Account, globalPrivileges, hashPassword, newAccount, type Privilege } from "@skein/sql";
 import { type AsmClient, connectOnceStarted } from "../asm/asm-client.ts";
 import { megabyte } from "../asm/core/catalog.ts";
+import { groupNameOf, resolvePath } from "../asm/core/paths.ts";
 import { readArguments } from "../config/arguments.ts";
 import { sameName } from "../config/ini.ts";
 import { readIni, writeUserText } from "../config/read-ini.ts";
 import type { Tool } from "../config/tool.ts";
 import { type Endpoint, groupOf } from "../dcr/core/cluster-config.ts";
+import { withPassword } from "../dcr/password.ts";
 import { readRegistry } from "../dcr/read-registry.ts";
 import { createDatabase } from "../engine/create-database.ts";
 import { text } from "../text.ts";
 import { type ControlFile, dbVersion, logSetsOf, type Tablespace } from "./control-file.ts";
-import { backUpControl, createControl } from "./control-store.ts";
+import { backUpControl, createControl, readControl } from "./control-store.ts";
 import { parameters } from "./dm-ini.ts";
 import { formatLogSet, openDataFile } from "./engine-files.ts";
 import { databaseErrors } from "./errors.ts";
@@ -31,7 +33,8 @@ export async function runDminit(tool: Tool): Promise<number> {
   const control = newControl(tool, init, groupOf(config, "DB").endpoints);
   await requireStopped(tool, init.dcrPaths);
   await using files = await connectOnceStarted(tool, { dcrPaths: init.dcrPaths, seqno: init.dcrSeqno });
-  if (!init.overwrites) await requireAbsent(tool, files, init);
+  await requireReplaceable(tool, files, init);
+  await requireMirrors(files, init);
   await writeInstanceFiles(tool, init);
   // DM's line for each of its buffer pools; this engine has one.
   for (const pool of ["FAST", "DEFAULT", "RECYCLE", "KEEP", "ROLL"]) tool.say(`Normal of ${pool}`);
@@ -40,10 +43,12 @@ export async function runDminit(tool: Tool): Promise<number> {
   await createDatabase(tool.world, data, control.pageKb * 1024);
   for (const logSet of logSetsOf(control)) await formatLogSet(tool.world, files, logSet);
   // The control file comes last, so no server opens a database that is half made.
-  const stored = { ...control, firstAccounts: await accountsOf(init, tool.world.random) };
-  const localTime = tool.localTime(tool.world.clock.nowMs());
-  await backUpControl(files, stored, { folder: backupFolderOf(init), localTime, countMax: parameters.CTL_BAK_NUM.default });
-  await createControl(files, init.controlPath, stored);
+  await withPassword(tool, "SYSDBA", init.dbaPassword, async (dbaPassword) => {
+    const stored = { ...control, firstAccounts: await accountsOf({ ...init, dbaPassword }, tool.world.random) };
+    const localTime = tool.localTime(tool.world.clock.nowMs());
+    await backUpControl(files, stored, { folder: backupFolderOf(init), localTime, countMax: parameters.CTL_BAK_NUM.default });
+    await createControl(files, init.controlPath, stored);
+  });
   tool.say(`write to dir [${init.folder}].\ncreate dm database success. ${control.startedAt}`);
   return 0;
 }
@@ -69,10 +74,24 @@ function newControl({ world, localTime }: Tool, init: InitIni, endpoints: readon
   };
 }
 
-async function requireAbsent({ world }: Tool, files: AsmClient, init: InitIni): Promise<void> {
-  for (const path of sharedPathsOf(init)) if (await findFile(files, path)) throw databaseErrors.exists(path);
+/** AUTO_OVERWRITE = 1 stands in many example files, so it is not taken as consent to lose data. */
+async function requireReplaceable({ world }: Tool, files: AsmClient, init: InitIni): Promise<void> {
+  if (init.overwriteLevel === 2) return;
+  const control = init.overwriteLevel === 1 ? await readControl(files, init.controlPath).catch(() => null) : null;
+  const unused = control?.startCount === 0 ? [init.controlPath, ...control.tablespaces.flatMap(({ paths }) => paths)] : [];
+  for (const path of sharedPathsOf(init))
+    if (!unused.includes(path) && (await findFile(files, path))) throw databaseErrors.databaseExists(path);
+  if (init.overwriteLevel === 1) return;
   for (const path of init.instances.map(({ configPath }) => `${configPath}/dm.ini`))
     if ((await world.disk.stat(path)) !== null) throw databaseErrors.exists(path);
+}
+
+async function requireMirrors(files: AsmClient, { mirrors }: InitIni): Promise<void> {
+  for (const { key, count, paths } of mirrors)
+    for (const group of new Set(paths.map((path) => groupNameOf(resolvePath(path))))) {
+      const { copyCount } = await files.call("catalog", { group });
+      if (copyCount < count) throw databaseErrors.fewerCopies(key, group, copyCount);
+    }
 }
 
 async function createFiles(tool: Tool, files: AsmClient, init: InitIni): Promise<void> {

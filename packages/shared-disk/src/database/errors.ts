@@ -20,6 +20,18 @@ export const databaseErrors = {
   exists: defineError(-12001, (path: string) =>
     text(`${path} exists; choose another path, or remove it if nothing needs it`, `${path} 已存在，请更换路径，或确认不再需要后删除`),
   ),
+  databaseExists: defineError(-12001, (path: string) =>
+    text(
+      `${path} exists and may hold data; choose another path, or set AUTO_OVERWRITE = 2 to erase that database`,
+      `${path} 已存在且可能含有数据；请更换路径，或设置 AUTO_OVERWRITE = 2 以清除该数据库`,
+    ),
+  ),
+  fewerCopies: defineError(-12005, (key: string, group: string, count: number) =>
+    text(
+      `${key} asks for more copies than the ${count} that ${group} keeps; lower it, or use a disk group with more redundancy`,
+      `${key} 要求的副本数多于 ${group} 的 ${count} 个；请调低该值，或使用冗余度更高的磁盘组`,
+    ),
+  ),
   otherInstances: defineError(-12002, (given: string, known: string) =>
     text(`dminit.ini has the instances [${given}], but the DCR has [${known}]`, `dminit.ini 中的实例为 [${given}]，而 DCR 中为 [${known}]`),
   ),

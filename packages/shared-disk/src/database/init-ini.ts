@@ -1,6 +1,16 @@
 /** dminit.ini, and the files that dminit writes for each instance. */
 import { Secret } from "@skein/base";
-import { type Ini, type IniSection, identifierRule, isIdentifier, portRange, sameName } from "../config/ini.ts";
+import {
+  type IgnorableKeys,
+  type Ini,
+  type IniSection,
+  identifierRule,
+  isIdentifier,
+  off,
+  portRange,
+  refuseUnread,
+  sameName,
+} from "../config/ini.ts";
 import { nodesMax } from "../dcr/core/cluster-config.ts";
 import { errors } from "../errors.ts";
 import { text } from "../text.ts";
@@ -14,9 +24,13 @@ export interface InitIni {
   readonly dataFiles: readonly { readonly name: (typeof dataSpaceNames)[number]; readonly path: string; readonly sizeMb: number }[];
   readonly logSizeMb: number;
   readonly pageKb: number;
-  readonly overwrites: boolean;
+  /** 1 replaces a database that has never been opened, and 2 any. */
+  readonly overwriteLevel: number;
+  /** How many copies the disk groups of these files must keep. */
+  readonly mirrors: readonly { readonly key: string; readonly count: number; readonly paths: readonly string[] }[];
   readonly dcrPaths: readonly string[];
   readonly dcrSeqno: number;
+  /** Empty if it is to be generated. */
   readonly dbaPassword: Secret;
   readonly auditorPassword: Secret;
   readonly instances: readonly InitInstance[];
@@ -30,6 +44,14 @@ export interface InitInstance {
   readonly malPort: number;
   readonly logPaths: readonly string[];
 }
+
+const ignorable: IgnorableKeys = {
+  "CTL_SIZE|EXTENT_SIZE|HUGE_PATH|ASM_PORT|PAGE_CHECK|(DATA|LOG)_STRIPING": "harmless",
+  "CASE_SENSITIVE|RLOG_ENC_FLAG|RLOG_GEN_FOR_HUGE|PRIV_FLAG|ARCH_FLAG": off,
+  "CHARSET|UNICODE_FLAG": ["1"],
+  LENGTH_IN_CHAR: ["1", "Y"],
+  TIME_ZONE: ["+00:00", "+0:00", "0"],
+};
 
 export function initIniOf({ file, top, sections }: Ini): InitIni {
   const dbName = top.optional("DB_NAME") === undefined ? "DAMENG" : top.identifier("DB_NAME");
@@ -48,15 +70,21 @@ export function initIniOf({ file, top, sections }: Ini): InitIni {
     })),
     logSizeMb: top.integer("LOG_SIZE", { ...logSizeRange, default: 256 }),
     pageKb,
-    overwrites: top.integer("AUTO_OVERWRITE", { min: 0, max: 2, default: 0 }) > 0,
+    overwriteLevel: top.integer("AUTO_OVERWRITE", { min: 0, max: 2, default: 0 }),
     dcrPaths: top.paths("DCR_PATH"),
     dcrSeqno: top.integer("DCR_SEQNO", { min: 0, max: nodesMax - 1 }),
-    dbaPassword: passwordOf(top.required("SYSDBA_PWD")),
+    dbaPassword: passwordOf(top.optional("SYSDBA_PWD") ?? ""),
     auditorPassword: passwordOf(top.optional("SYSAUDITOR_PWD") ?? ""),
     instances: sections.map(instanceOf),
   };
-  requireDistinct(init, file);
-  return init;
+  const mirrors = Object.entries({
+    CTL_MIRROR: [init.controlPath],
+    DATA_MIRROR: init.dataFiles.map(({ path }) => path),
+    LOG_MIRROR: init.instances.flatMap(({ logPaths }) => logPaths),
+  }).map(([key, paths]) => ({ key, paths, count: top.integer(key, { min: 1, max: 3, default: 1 }) }));
+  refuseUnread({ top, sections }, ignorable);
+  requireDistinct({ ...init, mirrors }, file);
+  return { ...init, mirrors };
 }
 
 export function sharedPathsOf(init: InitIni): string[] {
@@ -85,7 +113,7 @@ export function renderMalIni({ instances }: InitIni): string {
   return instances.map(section).join("");
 }
 
-const passwordOf = (written: string) => new Secret(written.replace(/^"(.+)"$/, "$1"));
+const passwordOf = (written: string) => new Secret(written.replace(/^"(.*)"$/, "$1"));
 
 function instanceOf(section: IniSection): InitInstance {
   if (!isIdentifier(section.name)) throw section.problem("INSTANCE_NAME", identifierRule);

@@ -63,6 +63,12 @@ export const dcrErrors = {
   inUse: defineError(-11034, (path: string, user: string) =>
     text(`disk [${path}] is in use by ${user}; stop the cluster first`, `磁盘[${path}]正在使用中(${user})，请先退出集群`),
   ),
+  holdsData: defineError(-11034, (path: string, group: string) =>
+    text(
+      `disk [${path}] holds data of the disk group ${group}; use another disk, or end the command with force to erase it`,
+      `磁盘[${path}]上有磁盘组 ${group} 的数据；请使用其他磁盘，或在命令末尾加 force 将其清除`,
+    ),
+  ),
   wrongPath: defineError(-11044, (path: string, key: string) =>
     text(`[${path}] does not match ${key} in the configuration file`, `[${path}]与配置文件中的 ${key} 不一致`),
   ),

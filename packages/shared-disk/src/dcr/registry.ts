@@ -53,6 +53,17 @@ export class Registry implements AsyncDisposable {
     await this.disks.write(places.settings, { ...(await this.settings()), ...change });
   }
 
+  /** What members prove to a CSS. It draws a new one at each start. */
+  async cssKey(seqno: number): Promise<string> {
+    const key = await this.disks.read<string>(places.cssKey(seqno));
+    if (key === null) throw dcrErrors.notInitialized(this.disks.name);
+    return key;
+  }
+
+  writeCssKey(seqno: number, key: string): Promise<void> {
+    return this.disks.write(places.cssKey(seqno), key);
+  }
+
   /** The node that waits for `extend node`. */
   async pending({ generation }: ClusterState): Promise<Resize | null> {
     const { extension } = await this.settings();

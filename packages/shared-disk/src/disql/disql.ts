@@ -19,14 +19,14 @@ const usage = text(
 -E              run the statements and exit; stop with exit code 1 at the first failure
 /NOLOG          start without a connection
 Without /PASSWORD, it is read from DM_PASSWORD. Services are named in /etc/dm_svc.conf or $DM_SVC_PATH.
-Statements end with ";". Other commands: CONN login, START script, HELP, EXIT.`,
+Statements end with ";", and changes need COMMIT. Other commands: SET AUTOCOMMIT ON|OFF, CONN login, START script, HELP, EXIT.`,
   `格式: disql [-S] USER/PASSWORD@host:port|服务名 [-E "语句" | \`脚本]
 
 -S              不显示标识和提示符
 -E              执行语句后退出；遇到错误即停止，退出码为 1
 /NOLOG          启动时不登录
 省略 /PASSWORD 时从 DM_PASSWORD 读取口令。服务名配置在 /etc/dm_svc.conf 或 $DM_SVC_PATH 中。
-语句以 ";" 结束。其他命令: CONN 登录串、START 脚本、HELP、EXIT。`,
+语句以 ";" 结束，修改需要 COMMIT。其他命令: SET AUTOCOMMIT ON|OFF、CONN 登录串、START 脚本、HELP、EXIT。`,
 );
 
 const chineseWords: Readonly<Record<string, string>> = {
@@ -54,13 +54,13 @@ export async function runDisql(tool: Tool): Promise<number> {
   if (!/^\/nolog$/i.test(login)) await shell.read([`conn ${login}`]);
   if (shell.hasFailed) return 1;
   if (!isSilent) tool.say("disql V8");
-  if (isBatch) {
-    await shell.read(rest.flatMap((statements) => statements.split("\n")));
-    return Number(shell.hasFailed);
+  if (isBatch) await shell.read(rest.flatMap((statements) => statements.split("\n")));
+  else {
+    if (option !== undefined) await shell.read([option]);
+    await shell.read(inputLines(tool, isSilent ? "" : "SQL> ", tool.signal));
   }
-  if (option !== undefined) await shell.read([option]);
-  await shell.read(inputLines(tool, isSilent ? "" : "SQL> ", tool.signal));
-  return 0;
+  await shell.disconnect();
+  return Number(shell.hasLostChanges || (isBatch && shell.hasFailed));
 }
 
 interface ShellOptions {
@@ -70,6 +70,7 @@ interface ShellOptions {
 
 class Shell implements AsyncDisposable {
   hasFailed = false;
+  hasLostChanges = false;
   readonly #tool: Tool;
   readonly #options: ShellOptions;
   #session: ServiceSession | null = null;
@@ -102,9 +103,18 @@ class Shell implements AsyncDisposable {
     else if (!buffer.isEmpty) await this.#attempt(() => Promise.reject(disqlErrors.unfinished()));
   }
 
-  async [Symbol.asyncDispose](): Promise<void> {
+  /** The server rolls back what is not committed, which must not go unnoticed. */
+  async disconnect(): Promise<void> {
+    if (this.#session?.hasChanges) {
+      this.#report(disqlErrors.rolledBack());
+      this.hasLostChanges = true;
+    }
     await this.#session?.close();
     this.#session = null;
+  }
+
+  [Symbol.asyncDispose](): Promise<void> {
+    return this.disconnect();
   }
 
   async #runAll(statements: readonly string[], depth: number): Promise<void> {
@@ -115,10 +125,16 @@ class Shell implements AsyncDisposable {
   #commandOf(line: string, depth: number): (() => Promise<void> | void) | null {
     const login = /^conn(?:ect)?\s+(.+)/i.exec(line)?.[1];
     const script = /^(?:`|start\s+(?!\s|transaction\b))(.+)/i.exec(line)?.[1];
+    const autocommit = /^set\s+auto(?:commit)?\s+(on|off)$/i.exec(line)?.[1];
+    // Somebody at the keyboard can still decide.
+    const mayAsk = this.#tool.terminal.isTerminal && !this.#options.stopsOnFailure && depth === 0;
+    const isLeaving = login !== undefined || /^(exit|quit)$/i.test(line);
+    if (isLeaving && mayAsk && this.#session?.hasChanges) return () => Promise.reject(disqlErrors.uncommitted());
+    if (autocommit !== undefined) return () => this.#execute(`SET autocommit = ${Number(/on/i.test(autocommit))}`);
     if (login !== undefined) return () => this.#connect(login);
     if (script !== undefined) return () => this.#runScript(script, depth + 1);
     if (/^help$/i.test(line)) return () => this.#tool.say(usage);
-    if (!/^(exit|quit)$/i.test(line)) return null;
+    if (!isLeaving) return null;
     return () => {
       this.#isOver = true;
     };
@@ -130,11 +146,15 @@ class Shell implements AsyncDisposable {
       await run();
     } catch (error) {
       this.#tool.signal.throwIfAborted();
-      const failure = error instanceof MysqlServerError ? { code: -error.errno, text: text(error.serverMessage) } : failureOf(error);
-      this.#tool.say(`${formatFailure(failure)[this.#tool.language]}.`);
-      this.hasFailed = true;
-      this.#isOver = this.#options.stopsOnFailure;
+      this.#report(error);
     }
+  }
+
+  #report(error: unknown): void {
+    const failure = error instanceof MysqlServerError ? { code: -error.errno, text: text(error.serverMessage) } : failureOf(error);
+    this.#tool.say(`${formatFailure(failure)[this.#tool.language]}.`);
+    this.hasFailed = true;
+    this.#isOver ||= this.#options.stopsOnFailure;
   }
 
   async #runScript(file: string, depth: number): Promise<void> {
@@ -146,7 +166,7 @@ class Shell implements AsyncDisposable {
 
   async #connect(login: string): Promise<void> {
     const { world, say, signal } = this.#tool;
-    await this[Symbol.asyncDispose]();
+    await this.disconnect();
     const startMs = world.clock.monotonicMs();
     const session = new ServiceSession(world, await readLogin(this.#tool, login), signal);
     const { address, mode, status } = await session.connect();
@@ -167,16 +187,19 @@ class Shell implements AsyncDisposable {
     say(text(`used time: ${elapsed}. Execute id is ${id}.`, `已用时间: ${elapsed.replace("ms", "毫秒")}. 执行号:${id}.`));
   }
 
-  async #printResult(connection: Connection, statement: string): Promise<void> {
+  /** Returns whether the statement may have changed rows. */
+  async #printResult(connection: Connection, statement: string): Promise<boolean> {
     const { say, signal, language } = this.#tool;
     if (/^(insert|update|delete|replace)\b/i.test(statement)) {
       const { affectedRows } = await connection.execute(statement, signal);
-      return say(text(`affect rows ${affectedRows}\nexecuted successfully`, `影响行数 ${affectedRows}\n操作已执行`));
+      say(text(`affect rows ${affectedRows}\nexecuted successfully`, `影响行数 ${affectedRows}\n操作已执行`));
+      return affectedRows > 0;
     }
     const { columns, rows } = await connection.query(statement, signal);
-    if (columns.length === 0) return say(text("executed successfully", "操作已执行"));
-    if (rows.length === 0) return say(text("no rows\n", "未选定行\n"));
     const names = columns.map(({ name }) => name);
-    say(["", ...formatTable(names, rows, language), ""].join("\n"));
+    if (columns.length === 0) say(text("executed successfully", "操作已执行"));
+    else if (rows.length === 0) say(text("no rows\n", "未选定行\n"));
+    else say(["", ...formatTable(names, rows, language), ""].join("\n"));
+    return columns.length === 0 && /^(\/\*!\d*\s*)?(insert|update|delete|replace|with|execute|load|call)\b/i.test(statement);
   }
 }

@@ -28,6 +28,15 @@ export const disqlErrors = {
   notCommitted: defineError(-12055, () =>
     text("nothing was committed: the transaction was lost with the connection; repeat it", "事务已随连接丢失，未提交任何内容；请重新执行"),
   ),
+  uncommitted: defineError(-12056, () =>
+    text("there are uncommitted changes; run COMMIT or ROLLBACK first", "存在未提交的修改，请先执行 COMMIT 或 ROLLBACK"),
+  ),
+  rolledBack: defineError(-12057, () =>
+    text(
+      "the session ended without COMMIT, so its last changes were rolled back; repeat them with COMMIT, or after SET AUTOCOMMIT ON",
+      "会话结束前未执行 COMMIT，最后的修改已回滚；请重新执行并 COMMIT，或先执行 SET AUTOCOMMIT ON",
+    ),
+  ),
   connectionLost: defineError(-70019, (reason: string) => text(`the connection was lost: ${reason}`, `网络通讯失败: ${reason}`)),
   cannotConnect: defineError(-70028, (reasons: string) => text(`cannot connect: ${reasons}`, `创建SOCKET连接失败: ${reasons}`)),
   switched: defineError(-70065, () =>

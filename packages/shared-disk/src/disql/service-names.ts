@@ -1,6 +1,6 @@
 /** dm_svc.conf: names for lists of servers, and how a client chooses among them. */
 import { type Address, parseAddress } from "../config/address.ts";
-import { type Ini, IniSection, sameName } from "../config/ini.ts";
+import { type IgnorableKeys, type Ini, type IniEntry, IniSection, off, refuseUnread, sameName } from "../config/ini.ts";
 import { text } from "../text.ts";
 
 export const defaultPort = 5236;
@@ -16,6 +16,8 @@ export interface Service {
   readonly reconnects: boolean;
   /** How often to try going back to the first choice; null for never. */
   readonly returnCheckMs: number | null;
+  /** Such as `+08:00`; null for the server's. */
+  readonly timeZone: string | null;
 }
 
 export function singleServer(address: Address): Service {
@@ -27,8 +29,16 @@ export function singleServer(address: Address): Service {
     preferred: 0,
     reconnects: false,
     returnCheckMs: null,
+    timeZone: null,
   };
 }
+
+const ignorable: IgnorableKeys = {
+  "LANGUAGE|COMPRESS|COMPRESS_MSG|CONNECT_TIMEOUT|CLUSTER": "harmless",
+  "LOGIN_ENCRYPT|ENABLE_SSL|RW_SEPARATE": off,
+  LOGIN_MODE: ["4", "0"],
+  CHAR_CODE: ["PG_UTF8"],
+};
 
 export function serviceOf(ini: Ini, name: string): Service | undefined {
   const settings = settingsOf(ini, name);
@@ -43,7 +53,9 @@ export function serviceOf(ini: Ini, name: string): Service | undefined {
   const positive = (setting: string, byDefault: number) => settings.integer(setting, { min: 1, max: 2 ** 31 - 1, default: byDefault });
   const selector = settings.integer("EP_SELECTOR", { min: 0, max: addresses.length, default: 0 });
   const reconnect = settings.integer("AUTO_RECONNECT", { min: 0, max: 7, default: 1 });
-  return {
+  const checkMs = positive("CHECK_FREQ", 300_000);
+  const zoneMinutes = settings.optionalInteger("TIME_ZONE", { min: -779, max: 840 });
+  const service = {
     addresses,
     rounds: positive("SWITCH_TIMES", 1),
     roundPauseMs: positive("SWITCH_INTERVAL", 200),
@@ -51,16 +63,26 @@ export function serviceOf(ini: Ini, name: string): Service | undefined {
     preferred: selector === 0 ? null : selector - 1,
     reconnects: reconnect !== 0,
     // First choices are spread evenly, so returning to them also restores the balance.
-    returnCheckMs: reconnect >= 2 ? positive("CHECK_FREQ", 300_000) : null,
+    returnCheckMs: reconnect >= 2 ? checkMs : null,
+    timeZone: zoneMinutes === undefined ? null : offsetOf(zoneMinutes),
   };
+  refuseUnread({ top: settings, sections: [] }, ignorable);
+  return service;
 }
 
-/** The global settings, overridden by the service's own, without the parentheses around values. */
+function offsetOf(minutes: number): string {
+  const parts = [Math.floor(Math.abs(minutes) / 60), Math.abs(minutes) % 60];
+  return (minutes < 0 ? "-" : "+") + parts.map((part) => String(part).padStart(2, "0")).join(":");
+}
+
+/** The global settings, overridden by the service's own, without other services and the parentheses around values. */
 function settingsOf({ file, top, sections }: Ini, name: string): IniSection {
   const settings = new IniSection(file, "", 1);
+  const isService = ({ key, value }: IniEntry) =>
+    /^\(?\s*[\w[][\w\s.:,%[\]-]*\)?$/.test(value) && (/[.:,]/.test(value) || sections.some((section) => sameName(section.name, key)));
   for (const section of [top, ...sections])
     for (const entry of section.entries)
-      if (section === top || sameName(section.name, name) || sameName(entry.key, name))
+      if (sameName(entry.key, name) || ((section === top || sameName(section.name, name)) && !isService(entry)))
         settings.entries.push({ ...entry, value: entry.value.replace(/^\(\s*(.*?)\s*\)$/, "$1") });
   return settings;
 }

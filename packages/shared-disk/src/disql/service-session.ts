@@ -12,7 +12,13 @@ export interface ConnectedServer {
   readonly status: string;
 }
 
+/** Leaves nothing in a transaction that its next statement could depend on. */
+const isPlainRead = (statement: string) =>
+  /^(select|show|desc|describe|explain|use|set)\b/i.test(statement) && !/\b(for\s+(update|share)|lock\s+in)\b/i.test(statement);
+
 export class ServiceSession {
+  /** Rows were changed, and neither committed nor rolled back. */
+  hasChanges = false;
   readonly #world: World;
   readonly #login: Login;
   readonly #signal: AbortSignal;
@@ -21,7 +27,9 @@ export class ServiceSession {
   #server: ConnectedServer | null = null;
   #checkedAtMs = 0;
   #database: string | null = "test";
-  #autocommit = "1";
+  #autocommit = "0";
+  /** The open transaction has done more than plain reads. */
+  #hasBegun = false;
   /** The session may hold variables or locks, so it does not move of its own accord. */
   #isPinned = false;
   /** The rest of a transaction must not be committed without its beginning. */
@@ -50,25 +58,34 @@ export class ServiceSession {
     throw disqlErrors.cannotConnect([...reasons].join("; "));
   }
 
-  /** A statement whose connection is lost is never repeated: it may have taken effect. */
-  async run<T>(statement: string, send: (connection: Connection) => Promise<T>): Promise<T> {
+  /** A statement whose connection is lost is never repeated: it may have taken effect. `send` returns whether it changed rows. */
+  async run(statement: string, send: (connection: Connection) => Promise<boolean>): Promise<void> {
     await this.#returnIfDue();
     if (this.#server === null) throw disqlErrors.notConnected();
     const { connection } = this.#server;
     const ending = /^(commit|rollback)\b(?!\s+(work\s+)?to\b)/i.exec(statement)?.[1]?.toUpperCase();
     if (this.#isTransactionLost) {
       this.#isTransactionLost = ending === undefined;
+      this.hasChanges &&= this.#isTransactionLost;
       if (ending !== "ROLLBACK") throw ending === "COMMIT" ? disqlErrors.notCommitted() : disqlErrors.transactionLost();
     }
-    const isInTransaction = connection.isInTransaction || this.#autocommit === "0" || /^(begin|start\s+transaction)\b/i.test(statement);
+    const isBegin = /^(begin|start\s+transaction)\b/i.test(statement);
+    const begins = isBegin || (this.#autocommit === "0" && !isPlainRead(statement));
     try {
-      const result = await send(connection);
+      const hasChanged = await send(connection).catch(async (error: unknown) => {
+        // An error does not say whether the transaction has ended, as it does with a deadlock or a failed DDL statement.
+        if (error instanceof MysqlServerError) await connection.ping(this.#signal).then(() => this.#noteTransaction(connection, begins));
+        throw error;
+      });
+      this.hasChanges = hasChanged || (this.hasChanges && !isBegin && ending === undefined);
+      this.#noteTransaction(connection, begins);
       await this.#noteEffects(statement, connection);
-      return result;
     } catch (error) {
       if (!(error instanceof MysqlConnectionError)) throw error;
+      this.hasChanges &&= ending === undefined;
       if (!this.#login.service.reconnects) throw disqlErrors.connectionLost(error.message);
-      this.#isTransactionLost = isInTransaction && ending === undefined;
+      this.#isTransactionLost = (this.#hasBegun || begins) && ending === undefined;
+      this.#hasBegun = false;
       await this.connect();
       throw disqlErrors.switched();
     }
@@ -78,12 +95,17 @@ export class ServiceSession {
     await this.#server?.connection.close();
   }
 
+  #noteTransaction({ isInTransaction }: Connection, begins: boolean): void {
+    this.#hasBegun = isInTransaction && (this.#hasBegun || begins);
+    this.hasChanges &&= isInTransaction;
+  }
+
   async #noteEffects(statement: string, connection: Connection): Promise<void> {
     this.#isPinned ||= /^(set|prepare|lock)\b|@|\bget_lock\b/i.test(statement);
     if (!/^(use|set|drop)\b/i.test(statement)) return;
     const { rows } = await connection.query("SELECT DATABASE(), @@autocommit", this.#signal);
     this.#database = rows[0]?.[0] ?? null;
-    this.#autocommit = rows[0]?.[1] ?? "1";
+    this.#autocommit = rows[0]?.[1] ?? "0";
   }
 
   async #returnIfDue(): Promise<void> {
@@ -100,13 +122,16 @@ export class ServiceSession {
     this.#checkedAtMs = this.#world.clock.monotonicMs();
     try {
       await using opening = new AsyncDisposableStack();
-      const options = { mode: "text", signal: this.#signal, session: { autocommit: this.#autocommit } } as const;
+      const options = { mode: "text", signal: this.#signal, session: { autocommit: "1" } } as const;
       const connection = opening.use(await openConnection(this.#world, { ...address, user, password }, options));
       const { rows } = await connection.query("SELECT MODE$, STATUS$, DSC_ROLE FROM V$INSTANCE", this.#signal);
       const [mode = "", status = "", role] = rows.flat().map(String);
       if (service.needsControlNode && role !== "Control Node") return `${formatAddress(address)}: ${role}`;
       if (this.#addresses.length > 1 && status === "MOUNT") return `${formatAddress(address)}: ${status}`;
       await this.#chooseDatabase(connection);
+      // Autocommit is set last, so that the session does not start inside a transaction.
+      const zone = service.timeZone === null ? "" : `, time_zone = '${service.timeZone}'`;
+      await connection.execute(`SET autocommit = ${this.#autocommit}${zone}`, this.#signal);
       await this.close();
       opening.move();
       this.#isPinned = false;

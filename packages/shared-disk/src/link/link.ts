@@ -3,11 +3,12 @@ import type { Duplex } from "node:stream";
 import type { Timer, World } from "@skein/base";
 import type { Address } from "../config/address.ts";
 import { encodeFrame, type Frame, FrameReader, type Message } from "./frames.ts";
+import { type Credential, greet } from "./handshake.ts";
 
 export interface LinkOptions {
   readonly world: World;
   readonly address: Address;
-  readonly greeting: () => Uint8Array;
+  readonly credential: () => Credential;
   readonly receive: (message: Message) => void;
 }
 
@@ -73,7 +74,7 @@ export class Link implements Disposable {
     });
   }
 
-  /** Takes over the connection that the peer dialled, after its greeting. */
+  /** Takes over the connection that the peer dialled, after the handshake. */
   accept(stream: Duplex): void {
     this.#inbound?.destroy();
     this.#inbound = stream;
@@ -131,20 +132,24 @@ export class Link implements Disposable {
 
   /** Keeps trying while the peer is a member: CSS decides when to give up on it. */
   #dial(): void {
-    const { world, address, greeting } = this.#options;
+    const { world, address, credential } = this.#options;
     const { signal } = this.#closing;
     if (signal.aborted) return;
     const redial = () => void world.clock.timer(redialMs, () => this.#dial());
-    const use = (stream: Duplex) => {
+    const use = async (stream: Duplex) => {
+      await greet(world, stream, credential(), stalledMsMax);
       const close = () => void stream.destroy();
-      stream.on("error", close).on("end", close).once("close", redial).resume();
+      if (stream.destroyed) return redial();
+      stream.on("end", close).once("close", redial).resume();
       if (signal.aborted) return close();
-      stream.write(greeting());
       this.#outbound = stream;
       this.#sent = 0;
       this.#progressAtMs = world.clock.monotonicMs();
       this.#flush();
     };
-    world.network.connect({ ...address, timeoutMs: stalledMsMax, signal }).then(use, redial);
+    world.network
+      .connect({ ...address, timeoutMs: stalledMsMax, signal })
+      .then(use)
+      .catch(redial);
   }
 }

@@ -1,10 +1,10 @@
 /** Calls between the members of a view. Every message carries the sender's view, and its LSN, which makes that a Lamport clock. */
-import { timingSafeEqual } from "node:crypto";
 import type { Duplex } from "node:stream";
 import { type Listener, TransientMap, type World } from "@skein/base";
 import type { Address } from "../config/address.ts";
-import { DscError, type Failure, failureOf } from "../errors.ts";
+import { DscError, errors, type Failure, failureOf } from "../errors.ts";
 import type { Message } from "./frames.ts";
+import { admit } from "./handshake.ts";
 import { Link, type Silence } from "./link.ts";
 
 export interface MeshOptions {
@@ -29,8 +29,6 @@ export interface Procedure<Request, Answer> {
 export class Interrupted extends Error {
   override readonly name = "Interrupted";
 }
-
-const greetingMsMax = 5000;
 
 export class Mesh implements AsyncDisposable {
   readonly seqno: number;
@@ -80,7 +78,8 @@ export class Mesh implements AsyncDisposable {
   }
 
   setMembers(view: number, members: readonly number[]): void {
-    const { world, addressOf } = this.#options;
+    const { world, addressOf, secret } = this.#options;
+    const credential = () => ({ claim: { seqno: this.seqno, view: this.#view }, keyOf: () => secret });
     this.#view = view;
     this.peers = members.filter((seqno) => seqno !== this.seqno);
     for (const [seqno, { link }] of this.#links) {
@@ -91,7 +90,7 @@ export class Mesh implements AsyncDisposable {
     for (const seqno of this.peers) {
       if (this.#links.has(seqno)) continue;
       const receive = (message: Message): void => this.#receive(seqno, link, message);
-      const link = new Link({ world, address: addressOf(seqno), greeting: () => this.#greeting(), receive });
+      const link = new Link({ world, address: addressOf(seqno), credential, receive });
       this.#links.set(seqno, { link, sinceView: view });
     }
   }
@@ -142,27 +141,14 @@ export class Mesh implements AsyncDisposable {
     }
   }
 
-  #greeting(): Buffer {
-    const greeting = Buffer.concat([Buffer.alloc(8), this.#options.secret]);
-    greeting.writeUInt32LE(this.seqno, 0);
-    greeting.writeUInt32LE(this.#view, 4);
-    return greeting;
-  }
-
   /** A process that was expelled greets with an older view than its successor. */
   #admit(stream: Duplex): void {
     const { world, secret } = this.#options;
-    const close = () => void stream.destroy();
-    const timer = world.clock.timer(greetingMsMax, close);
-    const check = () => {
-      const greeting = stream.read(8 + secret.length) as Buffer | null;
-      if (greeting?.length !== 8 + secret.length) return;
-      timer.cancel();
-      const peer = this.#links.get(greeting.readUInt32LE(0));
-      if (peer === undefined || greeting.readUInt32LE(4) < peer.sinceView || !timingSafeEqual(greeting.subarray(8), secret)) return close();
-      peer.link.accept(stream);
-      stream.off("readable", check);
-    };
-    stream.on("error", close).on("end", close).on("readable", check);
+    const demand = () => ({ key: secret, refusal: errors.notMember });
+    admit(world, stream, demand, ({ seqno, view }) => {
+      const peer = this.#links.get(Number(seqno));
+      if (peer !== undefined && Number(view) >= peer.sinceView) peer.link.accept(stream);
+      else stream.destroy();
+    });
   }
 }

@@ -1,4 +1,4 @@
-/** The configuration of the manual's example cluster, for any number of nodes. */
+/** The configuration of the manual's example cluster, for any number of nodes. It has no password: the tools generate them. */
 
 export interface ExampleLayout {
   readonly nodes: number;
@@ -9,7 +9,7 @@ export interface ExampleLayout {
   readonly restartSeconds: number;
 }
 
-export const example = { user: "SYSDBA", password: "DMdba_123", port: 5236, oguid: 63635, dcrIni: "/home/data/dmdcr.ini" } as const;
+export const example = { user: "SYSDBA", port: 5236, oguid: 63635, dcrIni: "/home/data/dmdcr.ini" } as const;
 
 export const controlPath = "+DMDATA/data/dsc/dm.ctl";
 
@@ -46,24 +46,25 @@ ${seqnos.map((seqno) => `[GRP_${name}]\nDCR_EP_NAME = ${name}${seqno}\n${setting
   ].join("");
 }
 
+/** The data disks come first, so that a second run is refused before it has touched the DCR. */
 export function formatScript({ isMirrored }: ExampleLayout): string {
   if (isMirrored)
     return `#asm script file
-create dcrvdisk '/dev/raw/raw1' 'dcrv0'
-create dcrvdisk '/dev/raw/raw2' 'dcrv1'
-create dcrvdisk '/dev/raw/raw5' 'dcrv2'
 create asmdisk '/dev/raw/raw3' 'LOG0'
 create asmdisk '/dev/raw/raw4' 'DATA0'
 create asmdisk '/dev/raw/raw6' 'LOG1'
 create asmdisk '/dev/raw/raw7' 'DATA1'
-create system diskgroup asmdisk '/dev/raw/raw1','/dev/raw/raw2','/dev/raw/raw5' attribute config='/home/data/dmdcr_cfg.ini', passwd='DCRpsd_123'
+create dcrvdisk '/dev/raw/raw1' 'dcrv0'
+create dcrvdisk '/dev/raw/raw2' 'dcrv1'
+create dcrvdisk '/dev/raw/raw5' 'dcrv2'
+create system diskgroup asmdisk '/dev/raw/raw1','/dev/raw/raw2','/dev/raw/raw5' attribute config='/home/data/dmdcr_cfg.ini'
 `;
   return `#asm script file
-create dcrdisk '/dev/raw/raw1' 'dcr'
-create votedisk '/dev/raw/raw2' 'vote'
 create asmdisk '/dev/raw/raw3' 'LOG0'
 create asmdisk '/dev/raw/raw4' 'DATA0'
-init dcrdisk '/dev/raw/raw1' from '/home/data/dmdcr_cfg.ini' identified by 'DCRpsd_123'
+create dcrdisk '/dev/raw/raw1' 'dcr'
+create votedisk '/dev/raw/raw2' 'vote'
+init dcrdisk '/dev/raw/raw1' from '/home/data/dmdcr_cfg.ini'
 init votedisk '/dev/raw/raw2' from '/home/data/dmdcr_cfg.ini'
 `;
 }
@@ -117,9 +118,6 @@ ctl_size = 8
 log_size = ${layout.logSizeMb}
 dcr_path = ${dcrPath(layout)}
 dcr_seqno = 0
-auto_overwrite = 1
-SYSDBA_PWD = ${example.password}
-SYSAUDITOR_PWD = DMauditor_123
 ${seqnosUpTo(layout.nodes).map(instance).join("")}`;
 }
 

@@ -1,11 +1,12 @@
 /** A cluster of real processes on one machine: files are its disks, and loopback addresses its hosts. */
 import { join } from "node:path";
-import { assert, skeinFolder, type World } from "@skein/base";
+import { assert, Secret, skeinFolder, type World } from "@skein/base";
 import { type Addition, nextSeqno, planAddition } from "../addition/plan-addition.ts";
 import { parseIni } from "../config/ini.ts";
 import { parseControlText } from "../database/control-text.ts";
 import { type GroupType, groupTypes, nodesMax } from "../dcr/core/cluster-config.ts";
 import { parseConfig } from "../dcr/core/parse-config.ts";
+import { shownPassword } from "../dcr/password.ts";
 import { localErrors } from "./errors.ts";
 import * as files from "./example-files.ts";
 import { LocalNode } from "./local-node.ts";
@@ -45,13 +46,14 @@ export class LocalCluster implements AsyncDisposable {
   /** The ending of the ASM tools' names. */
   readonly #suffix: string;
   #seqnos: readonly number[];
+  #password = new Secret("");
 
   constructor(world: World, options: LocalClusterOptions) {
     this.#world = world;
     this.layout = { ...defaultLayout, ...options };
     this.#suffix = this.layout.isMirrored ? "m" : "";
     this.#seqnos = files.seqnosUpTo(this.layout.nodes);
-    this.#hosts = createHosts(world, options, this.layout);
+    this.#hosts = createHosts(world, options, this.layout, () => this.#password);
   }
 
   /** The nodes that this object has configured. */
@@ -96,7 +98,7 @@ export class LocalCluster implements AsyncDisposable {
     const first = this.servingNode;
     await first.run(`dmasmtool${this.#suffix} DCR_INI=${files.example.dcrIni}`, files.diskGroupScript(this.layout));
     await first.write("/home/data/dminit.ini", files.initIni(this.layout));
-    await first.run("dminit control=/home/data/dminit.ini");
+    this.#password = shownPassword(await first.run("dminit control=/home/data/dminit.ini"), files.example.user);
     for (const node of this.nodes.slice(1)) await first.copyFolder(files.configFolder(node.seqno), node, files.configFolder(node.seqno));
   }
 
@@ -168,7 +170,7 @@ export class LocalCluster implements AsyncDisposable {
   }
 }
 
-function createHosts(world: World, options: LocalClusterOptions, { isMirrored }: files.ExampleLayout): LocalNode[] {
+function createHosts(world: World, options: LocalClusterOptions, { isMirrored }: files.ExampleLayout, password: () => Secret): LocalNode[] {
   // A random subnet lets several clusters use the same ports.
   const subnet = `127.${1 + (world.random.u32() % 254)}.${world.random.u32() % 256}`;
   const { folder, hostOf = (seqno) => `${subnet}.${101 + seqno}`, signal = new AbortController().signal } = options;
@@ -185,6 +187,6 @@ function createHosts(world: World, options: LocalClusterOptions, { isMirrored }:
     };
     // The kernel ends the programs if this process is killed.
     const wrapper = [...(options.wrapperOf?.(seqno) ?? []), "setpriv", "--pdeathsig", "SIGKILL"];
-    return new LocalNode(world, { seqno, isMirrored, env, wrapper, signal });
+    return new LocalNode(world, { seqno, isMirrored, env, wrapper, signal, password });
   });
 }

@@ -1,5 +1,5 @@
 import { dirname, join } from "node:path";
-import { Secret, skeinFolder, splitWords, type World } from "@skein/base";
+import { type Secret, skeinFolder, splitWords, type World } from "@skein/base";
 import { type Connection, type MysqlEndpoint, openConnection } from "@skein/mysql";
 import { type NodeFiles, readNodeFiles } from "../addition/node-files.ts";
 import { hostMapper, pathMapper } from "../config/mapped-world.ts";
@@ -15,6 +15,8 @@ export interface NodeOptions {
   /** A command that every program is run through. */
   readonly wrapper: readonly string[];
   readonly signal: AbortSignal;
+  /** SYSDBA's, once the database exists. */
+  readonly password: () => Secret;
 }
 
 const readyLines: Readonly<Record<GroupType, RegExp>> = { CSS: /DMCSS IS READY/, ASM: /EP REAL OPEN/, DB: /SYSTEM IS READY/ };
@@ -24,7 +26,6 @@ export class LocalNode implements AsyncDisposable {
   readonly seqno: number;
   readonly env: Readonly<Record<string, string>>;
   readonly realPath: (path: string) => string;
-  readonly endpoint: MysqlEndpoint;
   /** The servers that `start` started last. */
   readonly servers: Partial<Record<GroupType, LocalProcess>> = {};
   readonly #world: World;
@@ -37,8 +38,11 @@ export class LocalNode implements AsyncDisposable {
     this.seqno = options.seqno;
     this.env = options.env;
     this.realPath = pathMapper(options.env);
-    const host = hostMapper(options.env)(innerHost(options.seqno));
-    this.endpoint = { host, port: example.port, user: example.user, password: new Secret(example.password) };
+  }
+
+  get endpoint(): MysqlEndpoint {
+    const host = hostMapper(this.env)(innerHost(this.seqno));
+    return { host, port: example.port, user: example.user, password: this.#options.password() };
   }
 
   async read(path: string): Promise<string> {

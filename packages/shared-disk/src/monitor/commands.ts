@@ -1,3 +1,5 @@
+import { withoutPasswords } from "../config/console.ts";
+import { asmsysPassword } from "../dcr/password.ts";
 import { errors } from "../errors.ts";
 import { type Text, text } from "../text.ts";
 import {
@@ -20,6 +22,7 @@ type Run = (monitor: Monitor, first: string, second: string) => Promise<void> | 
 
 const commands: readonly (readonly [RegExp, Run])[] = [
   [/^help$/i, printHelp],
+  [/^login(?: (.+))?$/i, logIn],
   [/^show config$/i, showConfig],
   [/^show monitor$/i, showMonitors],
   [/^show(?: (\S+))?$/i, show],
@@ -37,6 +40,8 @@ const commands: readonly (readonly [RegExp, Run])[] = [
   [/^ep break (\S+)$/i, (monitor, group) => runByHand(monitor, "break", group)],
   [/^ep recover (\S+)$/i, (monitor, group) => runByHand(monitor, "recover", group)],
 ];
+
+const loginUsage = "login ASMSYS/password";
 
 const help: Readonly<Record<string, Text>> = {
   help: text("print this list", "显示帮助信息"),
@@ -56,16 +61,24 @@ const help: Readonly<Record<string, Text>> = {
   why: text("explain every node that is not serving", "说明各异常节点的原因和下一步操作"),
   "extend node check": text("run the checks of extend node only", "仅检查扩展节点的条件"),
   "shrink node seqno [check]": text("stop a node and remove it", "退出并删除指定节点"),
+  [loginUsage]: text("allow changes from a machine that is no node", "登录后可从非集群节点执行变更命令"),
 };
 
 export async function runCommand(monitor: Monitor, statement: string): Promise<void> {
   for (const [pattern, run] of commands) {
-    const match = pattern.exec(statement.replace(/\s+/g, " "));
+    const match = new RegExp(pattern.source.replaceAll(" ", "\\s+"), "i").exec(statement);
     if (match) return run(monitor, match[1] ?? "", match[2] ?? "");
   }
   const verb = statement.toLowerCase().split(/\s+/, 2).join(" ");
   const form = Object.keys(help).find((usage) => usage.startsWith(`${verb} `));
-  throw form === undefined ? errors.syntax(statement) : errors.malformed(form);
+  throw form === undefined ? errors.syntax(withoutPasswords(statement)) : errors.malformed(form);
+}
+
+async function logIn(monitor: Monitor, login: string): Promise<void> {
+  const password = asmsysPassword(monitor.tool, login || "ASMSYS");
+  if (password === null) throw errors.malformed(loginUsage);
+  await monitor.logIn(password);
+  monitor.report(text("Login success", "登录成功"));
 }
 
 function printHelp({ tool }: Monitor): void {

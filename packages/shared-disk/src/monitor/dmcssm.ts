@@ -1,5 +1,5 @@
 import { readArguments } from "../config/arguments.ts";
-import { formatFailure, runConsole } from "../config/console.ts";
+import { formatFailure, runConsole, withoutPasswords } from "../config/console.ts";
 import { type CssmIni, cssmIniOf } from "../config/cssm-ini.ts";
 import { readIni } from "../config/read-ini.ts";
 import type { Tool } from "../config/tool.ts";
@@ -31,7 +31,7 @@ export async function runDmcssm(tool: Tool): Promise<number> {
     prompt: "",
     stopsOnFailure: args.optional("RET_FLAG") === "1",
     run: (statement) => {
-      log.append(statement);
+      log.append(withoutPasswords(statement));
       return runCommand(monitor, statement);
     },
   });

@@ -33,7 +33,7 @@ export async function startGroup(monitor: Monitor, groupName: string): Promise<v
   for (const endpoint of inactive) {
     const line = notice(`seqno:${endpoint.seqno}`, `EP STARTUP(${endpoint.name})`);
     monitor.report(line);
-    await (await monitor.css(picture, endpoint.seqno)).connection.call("startup", { type });
+    await monitor.change(await monitor.css(picture, endpoint.seqno), "startup", { type });
     monitor.report(succeeded(line));
   }
   const areSeated = ({ state }: Picture) => inactive.every(({ seqno }) => seatOf(state.groups[type], seqno));
@@ -49,7 +49,8 @@ export async function startGroup(monitor: Monitor, groupName: string): Promise<v
 }
 
 export async function stopGroup(monitor: Monitor, groupName: string): Promise<void> {
-  const { picture, seqno, connection } = await monitor.control();
+  const control = await monitor.control();
+  const { picture, seqno } = control;
   const group = memberGroupNamed(picture, groupName);
   const { type, name } = group;
   // Checked here too, so that a refusal leaves auto restart as it was.
@@ -58,7 +59,7 @@ export async function stopGroup(monitor: Monitor, groupName: string): Promise<vo
     await switchAutoRestart(monitor, picture, group, false);
   else monitor.report(text(`Auto restart is already off for ${name}`, `组(${name})中节点对应的CSS自动拉起标记已经处于关闭状态`));
   monitor.report(notice(`seqno:${seqno}`, `EP STOP(${name})`));
-  await connection.call("order", { kind: "stop", type });
+  await monitor.change(control, "order", { kind: "stop", type });
   await monitor.until((now) => activeSeqnos(now, type).length === 0 && isSettled(now.state.groups[type]));
   reportSuccess(monitor, picture, `EP STOP ${name}`);
 }
@@ -135,7 +136,7 @@ async function switchAutoRestart(monitor: Monitor, picture: Picture, group: Memb
       `通知CSS(seqno:${seqno})${verb.zh}节点(${name})的自动拉起功能`,
     );
     monitor.report(line);
-    await (await monitor.css(picture, seqno)).connection.call("autoRestart", { type: group.type, isOn });
+    await monitor.change(await monitor.css(picture, seqno), "autoRestart", { type: group.type, isOn });
     monitor.report(succeeded(line));
   }
   reportCleanup(monitor, picture);

@@ -1,4 +1,4 @@
-import { TaskGroup } from "@skein/base";
+import { type Secret, TaskGroup } from "@skein/base";
 import { type Address, formatAddress } from "../config/address.ts";
 import type { CssmIni } from "../config/cssm-ini.ts";
 import type { Tool } from "../config/tool.ts";
@@ -7,6 +7,7 @@ import { activeSeqnos, type Picture } from "../css/core/picture.ts";
 import { cssErrors } from "../css/errors.ts";
 import { type CssCalls, type CssStatus, stamp } from "../css/protocol.ts";
 import { endpointName, hostOf } from "../dcr/core/cluster-config.ts";
+import { passwordKey } from "../dcr/password.ts";
 import { type Text, text } from "../text.ts";
 import { type CssConnection, connectToCss } from "../voting/css-connection.ts";
 import { monitorErrors } from "./errors.ts";
@@ -14,8 +15,11 @@ import { monitorErrors } from "./errors.ts";
 export interface Css {
   readonly seqno: number;
   readonly name: string;
+  readonly address: Address;
   readonly connection: CssConnection<CssCalls>;
 }
+
+type Change = "order" | "autoRestart" | "startup";
 
 const allInactive = text("CSSM detected all EP inactive, the entire cluster may be faulty or the entire cluster has already exited");
 const pollMs = 100;
@@ -32,6 +36,7 @@ export class Monitor implements AsyncDisposable {
   readonly #addresses = new Map<string, Address>();
   readonly #connections = new Map<string, Promise<Css>>();
   readonly #bySeqno = new Map<number, Css>();
+  #password: Secret | null = null;
 
   constructor(tool: Tool, ini: CssmIni) {
     this.tool = tool;
@@ -74,6 +79,19 @@ export class Monitor implements AsyncDisposable {
     return this.#bySeqno.get(seqno) ?? this.#connect(this.#learn(picture, seqno));
   }
 
+  async logIn(password: Secret): Promise<void> {
+    const { picture, seqno } = await this.status();
+    using _checked = await this.#connectAsOperator(await this.css(picture, seqno), password);
+    this.#password = password;
+  }
+
+  /** After a login, each change proves the password on a connection of its own, so a password that was replaced ends the login. */
+  async change<Name extends Change>(css: Css, name: Name, request: Parameters<CssCalls[Name]>[0]): Promise<ReturnType<CssCalls[Name]>> {
+    if (this.#password === null) return await css.connection.call(name, request);
+    using connection = await this.#connectAsOperator(css, this.#password);
+    return await connection.call(name, request);
+  }
+
   /** Survives a change of the control CSS. */
   async until(isDone: (picture: Picture) => boolean, msMax = commandMsMax): Promise<Picture> {
     const status = await this.#poll(msMax, isDone);
@@ -83,6 +101,11 @@ export class Monitor implements AsyncDisposable {
 
   async [Symbol.asyncDispose](): Promise<void> {
     await this.#tasks[Symbol.asyncDispose]();
+  }
+
+  #connectAsOperator({ address }: Css, password: Secret): Promise<CssConnection<CssCalls>> {
+    const credential = { claim: { role: "operator", oguid: this.#ini.oguid }, keyOf: (salt: string) => passwordKey(password, salt) };
+    return connectToCss(this.tool.world, address, credential, this.tool.signal);
   }
 
   #askAll(): Promise<CssStatus>[] {
@@ -130,9 +153,9 @@ export class Monitor implements AsyncDisposable {
 
   /** Prints the lines of one CSS until its connection ends. */
   async #follow(address: Address, onReady: (css: Css) => void, signal: AbortSignal): Promise<never> {
-    using connection = await connectToCss<CssCalls>(this.tool.world, address, this.#ini.oguid, signal);
+    using connection = await connectToCss<CssCalls>(this.tool.world, address, { claim: { oguid: this.#ini.oguid }, keyOf: null }, signal);
     const { seqno, name, lastNote } = await connection.call("register", { name: "dmcssm" });
-    const css = { seqno, name, connection };
+    const css = { seqno, name, address, connection };
     this.#bySeqno.set(seqno, css);
     onReady(css);
     try {

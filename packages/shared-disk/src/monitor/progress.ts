@@ -18,7 +18,7 @@ export function succeeded({ en, zh }: Text): Text {
 
 export function sendOrder(monitor: Monitor, control: Css, command: string, order: Order): Promise<{ readonly resizeId: number }> {
   monitor.report(notice(fullName(control), command));
-  return control.connection.call("order", order);
+  return monitor.change(control, "order", order);
 }
 
 export function reportCleanup(monitor: Monitor, picture: Picture): void {

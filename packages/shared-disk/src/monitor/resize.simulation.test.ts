@@ -180,7 +180,9 @@ describe("shrink node", () => {
     expect(cluster.server("DSC0").stoppedAs).toBe("node");
     expect(cluster.running().join()).toBe("CSS1,CSS2,ASM1,ASM2,DSC1,DSC2");
     await cluster.extendDisk([1, 2, 0]);
-    await cluster.monitor("extend node");
+    expect(await cluster.monitor("extend node"), "its host is no node now").toContain("[-11822]");
+    await cluster.write(1, "/home/data/dmcssm.ini", await cluster.read(0, "/home/data/dmcssm.ini"));
+    await cluster.simulation.complete(cluster.openMonitor(["extend node"], 1).ended.promise);
     expect(await cluster.extendDisk([1, 2, 0])).toMatch(/already added.*success/s);
     expect(await cluster.monitor("why")).toMatch(/ASM0: never started.*DSC0: never started/s);
     expect(await cluster.row("DSC0")).toBe("Normal SHUTDOWN SHUTDOWN ERROR FALSE");

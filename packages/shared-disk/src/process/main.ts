@@ -1,8 +1,9 @@
 /** The edge of every program's process: its World, log file, signals and exit code. */
+import { lookup } from "node:dns/promises";
 import { hostname, networkInterfaces } from "node:os";
 import { dirname, join } from "node:path";
 import { builtFrom, causeText, isAbort, type LogSink, logFile, nodeWorld, terminalOf } from "@skein/base";
-import { mappedWorld, pathMapper } from "../config/mapped-world.ts";
+import { hostMapper, mappedWorld, pathMapper } from "../config/mapped-world.ts";
 import type { Program, Tool } from "../config/tool.ts";
 import { errors, failureOf } from "../errors.ts";
 import { languageOf } from "../text.ts";
@@ -53,6 +54,7 @@ function processTool(program: string): Tool {
     pid,
     hostName: hostname(),
     runningAddresses: () => Object.values(networkInterfaces()).flatMap((list = []) => list.map(({ address }) => address)),
+    addressesOf: async (host) => (await lookup(hostMapper(env)(host), { all: true }).catch(() => [])).map(({ address }) => address),
     say: (line) => terminal.stdout(`${typeof line === "string" ? line : line[language]}\n`),
     localTime,
     openLog: (name, configFile) => {

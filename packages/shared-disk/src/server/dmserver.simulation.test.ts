@@ -131,9 +131,9 @@ test("disql does not commit the rest of a transaction on another node", async ()
   function* input() {
     yield* ["begin;", insert(1)];
     cluster.kill("DSC1");
-    yield* [insert(2), insert(3), "rollback to s;", "commit;", insert(4)];
+    yield* [insert(2), insert(3), "rollback to s;", "commit;", insert(4), "commit;"];
   }
-  const output = await cluster.run(runDisql, { argv: ["-S", `SYSDBA/${example.password}@dsc`], input: input() });
+  const output = await cluster.run(runDisql, { argv: ["-S", `SYSDBA/${database.password.reveal()}@dsc`], input: input() });
   expect(output.match(/\[-\d+\]/g)).toEqual(["[-70065]", "[-12055]", "[-12055]", "[-12055]"]);
   expect(await query(0, "select id from test.t")).toEqual(["4"]);
 });

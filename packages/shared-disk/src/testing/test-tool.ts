@@ -27,6 +27,7 @@ export function testTool(world: World, options: TestToolOptions = {}): Tool & { 
     pid: 1,
     hostName: "test",
     runningAddresses: () => [],
+    addressesOf: async (host) => [host],
     say: (line) => print(`${typeof line === "string" ? line : line[language]}\n`),
     localTime: (ms) => new Date(ms).toISOString().slice(0, 23).replace("T", " "),
     openLog: () => {},

@@ -3,6 +3,7 @@ import type { Duplex } from "node:stream";
 import { isRecord, unlessAborted, type World } from "@skein/base";
 import { type Address, formatAddress } from "../config/address.ts";
 import { DscError, type Failure, failureOf } from "../errors.ts";
+import { type Credential, greet } from "../link/handshake.ts";
 import { votingErrors } from "./errors.ts";
 
 type Calls = Record<string, (request: never) => unknown>;
@@ -14,6 +15,7 @@ export interface CssConnection<Known extends Calls> extends Disposable {
 type Message = Readonly<Record<string, unknown>>;
 
 const connectMsMax = 3000;
+const cssCallMsMax = 15_000;
 /** Every client keeps a call open, so a longer silence means that it is gone. */
 const idleMsMax = 60_000;
 const lineLengthMax = 1024 * 1024;
@@ -22,27 +24,31 @@ const openCallsMax = 256;
 export function connectToCss<Known extends Calls>(
   world: World,
   address: Address,
-  oguid: number,
+  credential: Credential,
   signal: AbortSignal,
 ): Promise<CssConnection<Known>> {
   const lost = () => votingErrors.connectionLost(`CSS ${formatAddress(address)}`);
-  return connectForCalls(world, address, { oguid, signal, lost, callMsMax: 15_000 });
+  return connectForCalls(world, address, { credential, signal, lost, greetMsMax: cssCallMsMax, callMsMax: cssCallMsMax });
 }
 
 interface CallOptions {
-  /** Sent with every call, to show that the caller belongs to the cluster. */
-  readonly oguid: number;
+  readonly credential: Credential;
   readonly signal: AbortSignal;
   readonly lost: () => DscError;
+  readonly greetMsMax: number;
   readonly callMsMax: number;
 }
 
 export async function connectForCalls<Known extends Calls>(
   world: World,
   address: Address,
-  { oguid, signal, lost, callMsMax }: CallOptions,
+  { credential, signal, lost, greetMsMax, callMsMax }: CallOptions,
 ): Promise<CssConnection<Known>> {
   const stream = await world.network.connect({ ...address, signal, timeoutMs: connectMsMax }).catch(() => Promise.reject(lost()));
+  await unlessAborted(greet(world, stream, credential, greetMsMax), signal).catch((error: unknown) => {
+    stream.destroy();
+    throw error instanceof DscError ? error : lost();
+  });
   const waiting = new Map<unknown, (answer: Message) => void>();
   let lastId = 0;
   onMessage(stream, (answer) => waiting.get(answer["id"])?.(answer));
@@ -55,7 +61,7 @@ export async function connectForCalls<Known extends Calls>(
     const timer = world.clock.timer(callMsMax, () => stream.destroy());
     try {
       const answer = new Promise<Message>((resolve) => waiting.set(id, resolve));
-      send(stream, { id, oguid, name, request });
+      send(stream, { id, name, request });
       const { failure, result } = await unlessAborted(answer, signal);
       if (failure) throw new DscError(failure as Failure);
       return result as never;
@@ -67,7 +73,7 @@ export async function connectForCalls<Known extends Calls>(
   return { call, [Symbol.dispose]: () => void stream.destroy() };
 }
 
-/** The server's end. A call has the fields `oguid`, `name` and `request`. */
+/** The server's end, after `admit`. A call has the fields `name` and `request`. */
 export function answerCalls({ clock }: World, stream: Duplex, handle: (call: Message) => Promise<unknown>): void {
   let openCalls = 0;
   let idle = clock.timer(idleMsMax, () => stream.destroy());
@@ -95,7 +101,6 @@ function send(stream: Duplex, message: Message): void {
 /** Closes the stream when the peer speaks anything else. */
 function onMessage(stream: Duplex, receive: (message: Message) => void): void {
   let rest = "";
-  stream.on("error", () => stream.destroy());
   stream.setEncoding("utf8").on("data", (part: string) => {
     const lines = (rest + part).split("\n");
     rest = lines.pop() ?? "";

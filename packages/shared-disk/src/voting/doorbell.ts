@@ -1,5 +1,6 @@
 import { TaskGroup, type World } from "@skein/base";
 import { type Address, formatAddress } from "../config/address.ts";
+import type { Credential } from "../link/handshake.ts";
 import type { Alarm } from "./alarm.ts";
 import { type CssConnection, connectToCss } from "./css-connection.ts";
 
@@ -17,23 +18,21 @@ export type DoorbellCalls = {
 export class Doorbell implements AsyncDisposable {
   readonly #world: World;
   readonly #alarm: Alarm;
-  readonly #oguid: number;
   readonly #tasks = new TaskGroup();
   readonly #attached = new Set<string>();
   readonly #connections = new Set<CssConnection<DoorbellCalls>>();
 
-  constructor(world: World, alarm: Alarm, oguid: number) {
+  constructor(world: World, alarm: Alarm) {
     this.#world = world;
     this.#alarm = alarm;
-    this.#oguid = oguid;
   }
 
-  attach(address: Address): void {
+  attach(address: Address, credential: Credential): void {
     const key = formatAddress(address);
     if (this.#attached.has(key)) return;
     this.#attached.add(key);
     this.#tasks.spawn(async (signal) => {
-      await this.#listen(address, signal).catch(() => {});
+      await this.#listen(address, credential, signal).catch(() => {});
       this.#attached.delete(key);
     });
   }
@@ -46,8 +45,8 @@ export class Doorbell implements AsyncDisposable {
     return this.#tasks[Symbol.asyncDispose]();
   }
 
-  async #listen(address: Address, signal: AbortSignal): Promise<never> {
-    using connection = await connectToCss<DoorbellCalls>(this.#world, address, this.#oguid, signal);
+  async #listen(address: Address, credential: Credential, signal: AbortSignal): Promise<never> {
+    using connection = await connectToCss<DoorbellCalls>(this.#world, address, credential, signal);
     let heard = await connection.call("listen", { heard: -1 });
     this.#connections.add(connection);
     try {

@@ -62,7 +62,7 @@ export class Presence implements AsyncDisposable {
     this.voting = parts.voting;
     this.state = parts.state;
     this.alarm = new Alarm(tool.world.clock);
-    this.#doorbell = new Doorbell(tool.world, this.alarm, parts.state.config.oguid);
+    this.#doorbell = new Doorbell(tool.world, this.alarm);
   }
 
   get diskCheckSeconds(): number {
@@ -128,7 +128,8 @@ export class Presence implements AsyncDisposable {
     }
     const host = hostOf(this.state.config, "CSS", seqno);
     const isSelf = this.#parts.type === "CSS" && seqno === this.endpoint.seqno;
-    if (beat.isControl && host !== "" && !isSelf) this.#doorbell.attach({ host, port: beat.port });
+    const credential = { claim: { role: "member" }, keyOf: () => this.registry.cssKey(seqno) };
+    if (beat.isControl && host !== "" && !isSelf) this.#doorbell.attach({ host, port: beat.port }, credential);
   }
 
   async [Symbol.asyncDispose](): Promise<void> {

@@ -12,6 +12,11 @@ export type MemberType = (typeof memberTypes)[number];
 /** Settings without an effect, kept for `export`. */
 export type OtherSettings = Readonly<Record<string, string>>;
 
+/** A DCR of release 0.2.0 may hold any key. The others are left out, because a file with them would be refused. */
+export function keptSettings(settings: OtherSettings): OtherSettings {
+  return Object.fromEntries(Object.entries(settings).filter(([key]) => key === "DCR_GRP_NETCHK_TIME" || key === "DCR_CHECK_PORT"));
+}
+
 export interface ClusterConfig {
   readonly oguid: number;
   /** Empty in a mirrored cluster. */

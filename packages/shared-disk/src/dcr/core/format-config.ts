@@ -1,5 +1,5 @@
 /** The configuration as settings: what `export` and `show config` print, and what two configurations are compared by. */
-import type { ClusterConfig, Endpoint, GroupConfig, OtherSettings } from "./cluster-config.ts";
+import { type ClusterConfig, type Endpoint, type GroupConfig, keptSettings, type OtherSettings } from "./cluster-config.ts";
 import type { ClusterState } from "./cluster-state.ts";
 import type { ConfigFile } from "./parse-config.ts";
 import type { Resize } from "./view.ts";
@@ -34,12 +34,17 @@ export function topSettings(config: ClusterConfig): OtherSettings {
     DCR_VTD_PATH: config.votingPath,
     DCR_DISK_LOAD_PATH: config.diskLoadPath,
     DCR_OGUID: config.oguid,
-    ...config.other,
+    ...keptSettings(config.other),
   });
 }
 
 export function groupSettings(group: GroupConfig): OtherSettings {
-  return given({ DCR_GRP_TYPE: group.type, DCR_GRP_NAME: group.name, DCR_GRP_DSKCHK_CNT: group.diskCheckSeconds, ...group.other });
+  return given({
+    DCR_GRP_TYPE: group.type,
+    DCR_GRP_NAME: group.name,
+    DCR_GRP_DSKCHK_CNT: group.diskCheckSeconds,
+    ...keptSettings(group.other),
+  });
 }
 
 export function endpointSettings(group: GroupConfig, endpoint: Endpoint): OtherSettings {
@@ -51,7 +56,7 @@ export function endpointSettings(group: GroupConfig, endpoint: Endpoint): OtherS
     DCR_EP_HOST: endpoint.host,
     DCR_EP_PORT: endpoint.port,
     DCR_EP_ASM_LOAD_PATH: endpoint.loadPath,
-    ...endpoint.other,
+    ...keptSettings(endpoint.other),
   });
 }
 

@@ -2,7 +2,7 @@
  * Where the records of the DCR and the voting file are. All eight nodes have their places from the start, so a resize moves nothing.
  * A running process writes only its own records: a write that arrives late can harm no other process.
  *
- *   DCR     header · the tools' lock · settings · a state for each CSS, and one for offline tools · ASM's record
+ *   DCR     header · the tools' lock · settings · a state for each CSS, and one for offline tools · ASM's record · a key for each CSS
  *   voting  header · a heartbeat for each endpoint
  */
 import { type GroupType, groupTypes, nodesMax } from "./cluster-config.ts";
@@ -30,6 +30,7 @@ export const places = {
   settings: place(3, 12),
   state: (writer: number) => place(4 + writer, 48),
   asm: place(13, 48),
+  cssKey: (seqno: number): Place => ({ offset: place(14, 4).offset + seqno * 8 * kilobyte, bytes: 4 * kilobyte }),
   heartbeat: (type: GroupType, seqno: number) => place(16 + groupTypes.indexOf(type) * nodesMax + seqno, 4),
 };
 
@@ -39,5 +40,6 @@ export const dcrPlaces: readonly Place[] = [
   places.settings,
   places.asm,
   ...stateWriters.map(places.state),
+  ...allSeqnos.map(places.cssKey),
 ];
 export const votingPlaces: readonly Place[] = groupTypes.flatMap((type) => allSeqnos.map((seqno) => places.heartbeat(type, seqno)));

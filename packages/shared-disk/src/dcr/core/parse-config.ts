@@ -1,5 +1,5 @@
 /** dmdcr_cfg.ini, with the rules that hold within the file. */
-import { type Ini, type IniSection, portRange, sameName } from "../../config/ini.ts";
+import { type IgnorableKeys, type Ini, type IniSection, portRange, refuseUnread, sameName } from "../../config/ini.ts";
 import { text } from "../../text.ts";
 import { dcrErrors } from "../errors.ts";
 import {
@@ -9,6 +9,7 @@ import {
   type GroupType,
   groupTypes,
   hostOf,
+  keptSettings,
   nodesMax,
   type OtherSettings,
   seqnosOf,
@@ -21,9 +22,8 @@ export interface ConfigFile {
 }
 
 const seqnoRange = { min: 0, max: nodesMax - 1 };
-const topKeys = /^DCR_(N_GRP|VTD_PATH|OGUID|DISK_LOAD_PATH)$/;
-const groupKeys = /^DCR_GRP_(TYPE|NAME|N_EP|DSKCHK_CNT|EP_ARR|N_ERR_EP|ERR_EP_ARR)$/;
-const endpointKeys = /^DCR_EP_(NAME|SEQNO|HOST|PORT|SHM_KEY|SHM_SIZE|ASM_LOAD_PATH)$/;
+/** A mirrored cluster finds its voting and data disks by DCR_DISK_LOAD_PATH, and the count of failed nodes follows from their list. */
+const ignorable: IgnorableKeys = { "DCR_(GRP_NETCHK_TIME|CHECK_PORT|VTD_PATH|EP_ASM_LOAD_PATH|GRP_N_ERR_EP)": "harmless" };
 /** The state holds two configurations during a resize, and must fit its record. */
 const configBytesMax = 8 * 1024;
 
@@ -38,21 +38,16 @@ export function parseConfig(ini: Ini): ConfigFile {
     votingPath: isMirrored ? "" : top.path("DCR_VTD_PATH"),
     diskLoadPath: isMirrored ? top.paths("DCR_DISK_LOAD_PATH").join(",") : "",
     groups: heads.map((head) => parseGroup(ini, head, isMirrored)),
-    other: otherSettings(top, topKeys),
+    other: otherSettings(top),
   };
   const stray = ini.sections.find((section) => !heads.includes(section) && !config.groups.some(({ name }) => sameName(name, section.name)));
   if (stray) throw stray.problem("DCR_EP_NAME", text("is in a section that no DCR_GRP_NAME names", "所在的节不属于任何 DCR_GRP_NAME"));
   checkNodes(config, ini.file);
   checkConflicts(config, ini.file);
   if (new TextEncoder().encode(JSON.stringify(config)).length > configBytesMax) throw dcrErrors.configTooLarge(ini.file);
-  return { config, errors: Object.fromEntries(heads.flatMap((head) => errorList(head, config))) };
-}
-
-/** Keys that no release of DM documents: probably typing mistakes. */
-export function unknownKeys(config: ClusterConfig): string[] {
-  const parts = [config, ...config.groups, ...config.groups.flatMap((group) => group.endpoints)];
-  const keys = new Set(parts.flatMap((part) => Object.keys(part.other)));
-  return [...keys].filter((key) => !/^DCR_(GRP_NETCHK_TIME|CHECK_PORT|VIP\w*)$/.test(key));
+  const errors = Object.fromEntries(heads.flatMap((head) => errorList(head, config)));
+  refuseUnread(ini, ignorable);
+  return { config, errors };
 }
 
 function typeOf(head: IniSection): GroupType {
@@ -84,7 +79,7 @@ function parseGroup(ini: Ini, head: IniSection, isMirrored: boolean): GroupConfi
     name,
     diskCheckSeconds: head.integer("DCR_GRP_DSKCHK_CNT", { min: 5, max: 600, default: 60 }),
     endpoints: endpoints.sort((a, b) => a.seqno - b.seqno),
-    other: otherSettings(head, groupKeys),
+    other: otherSettings(head),
   };
 }
 
@@ -107,12 +102,12 @@ function parseEndpoint(
     shmKey: section.integer("DCR_EP_SHM_KEY", { min: 1, max: 2 ** 32 - 1, default: 0 }),
     shmSizeMb: section.integer("DCR_EP_SHM_SIZE", { min: 10, max: 40_000, default: 0 }),
     loadPath: type === "ASM" && !isMirrored ? section.paths("DCR_EP_ASM_LOAD_PATH").join(",") : "",
-    other: otherSettings(section, endpointKeys),
+    other: otherSettings(section),
   };
 }
 
-function otherSettings(section: IniSection, known: RegExp): OtherSettings {
-  return Object.fromEntries(section.entries.filter(({ key }) => !known.test(key)).map(({ key, value }) => [key, value]));
+function otherSettings({ entries }: IniSection): OtherSettings {
+  return keptSettings(Object.fromEntries(entries.map(({ key, value }) => [key, value])));
 }
 
 function errorList(head: IniSection, config: ClusterConfig): [GroupType, number[]][] {

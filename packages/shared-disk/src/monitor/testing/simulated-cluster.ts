@@ -1,8 +1,10 @@
 /** Real dmcss, dmcssm, dmasmcmd and member agents on simulated hosts, around model servers. Processes go by their endpoints' names. */
 import { posix } from "node:path";
+import type { Duplex } from "node:stream";
 import { assert, type Disk, type Processes, type World } from "@skein/base";
 import { Simulation } from "@skein/sim";
 import { runDmasmcmd } from "../../asmcmd/dmasmcmd.ts";
+import { type Address, formatAddress } from "../../config/address.ts";
 import { dcrIniOf } from "../../config/dcr-ini.ts";
 import { readIni } from "../../config/read-ini.ts";
 import type { Program, Tool } from "../../config/tool.ts";
@@ -56,6 +58,10 @@ export class SimulatedCluster {
   isPowerSwitchBroken = false;
   /** Called as a write reaches a shared disk. If it kills the writer, the write is torn. */
   onWrite: (writer: SimulatedProcess, path: string) => void = () => {};
+  /** Called with the listener's end of every new connection. */
+  onConnection: (stream: Duplex) => void = () => {};
+  /** Every address that a process has listened on. */
+  readonly listeners = new Map<string, Address & { readonly name: string }>();
   readonly layout: files.ExampleLayout;
   readonly #storage = new SimulatedStorage();
   readonly #processes: SimulatedProcess[] = [];
@@ -211,8 +217,8 @@ export class SimulatedCluster {
   }
 
   /** Without input, it stays connected. */
-  openMonitor(input?: readonly string[]): SimulatedProcess {
-    return this.#spawn("dmcssm", 0, runDmcssm, { argv: ["/home/data/dmcssm.ini"], ...(input && { input }) });
+  openMonitor(input?: readonly string[], host = 0): SimulatedProcess {
+    return this.#spawn("dmcssm", host, runDmcssm, { argv: ["/home/data/dmcssm.ini"], ...(input && { input }) });
   }
 
   openAsmcmd(input: readonly string[]): SimulatedProcess {
@@ -265,9 +271,9 @@ export class SimulatedCluster {
     return this.#worldOf(this.#spawn("client", host, () => new Promise(() => {}), {}));
   }
 
-  /** Runs a tool on the first host, and returns what it prints. */
-  run(program: Program, options: TestToolOptions): Promise<string> {
-    return this.#outputOf(this.#spawn("tool", 0, program, options));
+  /** Runs a tool, and returns what it prints. */
+  run(program: Program, options: TestToolOptions, host = 0): Promise<string> {
+    return this.#outputOf(this.#spawn("tool", host, program, options));
   }
 
   async write(host: number, path: string, content: string): Promise<void> {
@@ -342,7 +348,15 @@ export class SimulatedCluster {
       if (options.host === "witness" && this.unplugged.has(process.host)) throw new Error("no route");
       return world.network.connect(options);
     };
-    return { ...world, disk, network: { ...world.network, connect }, processes: this.#commandsOn(process.host) };
+    const listen: World["network"]["listen"] = (options, accept) => {
+      this.listeners.set(formatAddress(options), { host: options.host, port: options.port, name: process.name });
+      return world.network.listen(options, (stream, peer) => {
+        this.onConnection(stream);
+        const { host } = this.#byPid(Number(peer.address));
+        accept(stream, { ...peer, address: files.innerHost(host), isLocal: host === process.host });
+      });
+    };
+    return { ...world, disk, network: { connect, listen }, processes: this.#commandsOn(process.host) };
   }
 
   #systemFile({ host, pid }: SimulatedProcess, path: string): string | undefined {

@@ -1,10 +1,11 @@
 /** The whole product on simulated hosts: the real dmasmsvr and dmserver instead of model servers, and SQL clients. */
-import { assert, Secret } from "@skein/base";
+import { assert, type Secret } from "@skein/base";
 import { openConnection } from "@skein/mysql";
 import { runDmasmsvr } from "../../asm/dmasmsvr.ts";
 import { runDmasmtool } from "../../asmtool/dmasmtool.ts";
 import type { Program } from "../../config/tool.ts";
 import { runDminit } from "../../database/dminit.ts";
+import { shownPassword } from "../../dcr/password.ts";
 import * as files from "../../local/example-files.ts";
 import { Ledger } from "../../local/ledger.ts";
 import { type ClusterOptions, formattedCluster, namesOf, type SimulatedCluster } from "../../monitor/testing/simulated-cluster.ts";
@@ -14,21 +15,20 @@ import { runDmserver } from "../dmserver.ts";
 export const configFolder = files.configFolder(0);
 export const addLogs = "alter database add node logfile '+DMLOG/a' size 64, '+DMLOG/b' size 64";
 
-const { dcrIni, password } = files.example;
+const { dcrIni } = files.example;
 
 /** Two nodes with a writer each. All files already name a third. */
 export async function simulatedDatabase({ isArchiving = false, ...options }: ClusterOptions & { readonly isArchiving?: boolean } = {}) {
   const serverOptions: string[] = [];
   const runDatabase: Program = (tool) => runDmserver({ ...tool, argv: [`${configFolder}/dm.ini`, `dcr_ini=${dcrIni}`, ...serverOptions] });
   const cluster = await formattedCluster({ ...options, servers: { ASM: runDmasmsvr, DB: runDatabase } });
-  await createDatabase(cluster, isArchiving);
+  const password = await createDatabase(cluster, isArchiving);
   await bringUp(cluster, [0, 1]);
   const world = cluster.clientWorld();
   const complete = <T>(work: Promise<T>) => cluster.simulation.complete(work);
   const node = (seqno: number) => ({
     seqno,
-    connect: () =>
-      openConnection(world, { ...files.example, host: files.innerHost(seqno), password: new Secret(password) }, { mode: "text" }),
+    connect: () => openConnection(world, { ...files.example, host: files.innerHost(seqno), password }, { mode: "text" }),
   });
   const rowsOf = async (seqno: number, statement: string) => {
     await using connection = await node(seqno).connect();
@@ -39,6 +39,8 @@ export async function simulatedDatabase({ isArchiving = false, ...options }: Clu
   const commitsOf = (seqno: number) => ledger.figures.get(seqno)?.commits ?? 0;
   return {
     cluster,
+    /** SYSDBA's. */
+    password,
     /** For the dmservers that start from now on. */
     serverOptions,
     complete,
@@ -73,14 +75,14 @@ export async function bringUp(cluster: SimulatedCluster, seqnos: readonly number
   }
 }
 
-async function createDatabase(cluster: SimulatedCluster, isArchiving: boolean): Promise<void> {
+async function createDatabase(cluster: SimulatedCluster, isArchiving: boolean): Promise<Secret> {
   const hosts = [0, 1, 2];
   for (const host of hosts) await cluster.write(host, "/home/data/dmasvrmal.ini", files.asmMalIni(hosts));
   cluster.start("CSS0", "CSS1", "ASM0", "ASM1");
   await cluster.until(() => cluster.process("ASM1").output().includes("REAL OPEN"));
   await cluster.run(runDmasmtool, { argv: [dcrIni], input: files.diskGroupScript(cluster.layout).split("\n") });
   await cluster.write(0, "/home/data/dminit.ini", files.initIni(cluster.layout).replaceAll("_size = 128", "_size = 4"));
-  await cluster.run(runDminit, { argv: ["control=/home/data/dminit.ini"] });
+  const output = await cluster.run(runDminit, { argv: ["control=/home/data/dminit.ini"] });
   const dm = await cluster.read(0, `${configFolder}/dm.ini`);
   const mal = `${await cluster.read(0, `${configFolder}/dmmal.ini`)}[third]\nmal_inst_name = DSC2\nmal_host = 10.0.2.103\nmal_port = 9342\n`;
   for (const host of hosts) {
@@ -89,6 +91,7 @@ async function createDatabase(cluster: SimulatedCluster, isArchiving: boolean): 
     await cluster.write(host, `${configFolder}/dmarch.ini`, hosts.map((seqno) => archiveSection(seqno, host)).join(""));
     await cluster.write(host, `${configFolder}/dmmal.ini`, mal);
   }
+  return shownPassword(output, files.example.user);
 }
 
 function archiveSection(seqno: number, host: number): string {
