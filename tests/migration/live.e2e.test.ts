@@ -86,7 +86,7 @@ test("a task whose progress is dropped does not start over, not even on a new wo
 test("a task that ends by --until compares the definitions that the source has not changed since", async () => {
   const { from, to, must, why } = live;
   await from.query("CREATE DATABASE ends; USE ends; CREATE TABLE a (id INT PRIMARY KEY); CREATE TABLE b LIKE a");
-  const file = await live.file("ends", ["a", "b", "c"]);
+  const file = await live.file("ends", ["a", "b", "c"], { accept: ["26173:ends.c"] });
   await must("start-task", file);
   await live.applied("ends");
   await must("stop-task", "ends");
@@ -95,9 +95,12 @@ test("a task that ends by --until compares the definitions that the source has n
   const [end] = await live.source.sql("SHOW MASTER STATUS");
   await from.query("ALTER TABLE b ADD v INT; CREATE TABLE c LIKE a");
   await must("start-task", "--until", `${end?.["File"]}:${end?.["Position"]}`, file);
-  await expect.poll(() => why("ends"), patience).toContain("Finished");
+  await expect.poll(() => why("ends"), patience).toContain("error 26175");
   expect(await why("ends")).toMatch(/26107.*`a`/);
   expect(await why("ends")).not.toMatch(/`[bc]`/);
+  await must("update-task", file, "--accept", "26107:ends.a");
+  await must("resume-task", "ends");
+  await expect.poll(() => why("ends"), patience).toContain("Finished");
   await must("stop-task", "ends");
 });
 
@@ -113,7 +116,7 @@ test("a table that the source alters after --until still counts as migrated", as
   await from.query("INSERT p VALUES (1)");
   const [end] = await live.source.sql("SHOW MASTER STATUS");
   await from.query("ALTER TABLE p ADD v INT");
-  await must("start-task", "--until", `${end?.["File"]}:${end?.["Position"]}`, file);
+  await must("start-task", "--accept", "26112:later.p", "--until", `${end?.["File"]}:${end?.["Position"]}`, file);
   await expect.poll(() => why("later"), patience).toContain("Finished");
   expect((await why("later")).match(/warning \d+/g)).toEqual(["warning 26112"]);
   expect(await why("later")).toContain("tables that were not compared");
@@ -137,7 +140,7 @@ test("a merged table that was given up during its copy is not added on top of it
   }
   await expect.poll(() => to.query("SELECT id FROM dm_meta.twice_former_scope"), patience).toEqual([]);
   await expect(must("update-task", await file("a", "b"))).rejects.toThrow("code=38151");
-  await must("update-task", "--no-history", await file("a", "b"));
+  await must("update-task", "--no-history", "--accept", "36174,36188", await file("a", "b"));
   await live.applied("twice");
   const repair = ["validation", "repair", "twice", "--all-rows"];
   const [, plan = ""] = /--apply (\w+)/.exec((await live.cluster.dmctl(...repair)).stdout) ?? [];

@@ -97,7 +97,7 @@ describe.each([
   test("an addition can be taken back, and a table that was removed is copied afresh", async () => {
     const { must, file, from, to } = live;
     await begin("undo_it", "CREATE TABLE b LIKE a; INSERT INTO b VALUES (1), (2)");
-    const update = async (...tables: string[]) => must("update-task", await file("undo_it", tables));
+    const update = async (...tables: string[]) => must("update-task", await file("undo_it", tables, { accept: ["26112:undo_it.b"] }));
     await to.query(
       "CREATE TABLE undo_it.b (id INT PRIMARY KEY); CREATE TRIGGER undo_it.no BEFORE INSERT ON undo_it.b FOR EACH ROW SIGNAL SQLSTATE '45000'",
     );
@@ -291,7 +291,12 @@ test("--start-time without a zone is the source's local time", async () => {
   await live.from.query("INSERT INTO zone.a VALUES (1); DO SLEEP(1.1)");
   const [now] = await live.from.query("SELECT NOW() AS t");
   await live.from.query("INSERT INTO zone.a VALUES (2)");
-  await live.must("start-task", await live.file("zone", ["a"], { "task-mode": "incremental" }), "--start-time", now?.["t"] ?? "");
+  await live.must(
+    "start-task",
+    await live.file("zone", ["a"], { "task-mode": "incremental", accept: ["36174:zone.a", "36188:zone.a"] }),
+    "--start-time",
+    now?.["t"] ?? "",
+  );
   await live.applied("zone");
   expect(await live.ids("zone.a")).toEqual([2]);
 });
@@ -299,9 +304,9 @@ test("--start-time without a zone is the source's local time", async () => {
 test("tables that come in with `stop-task` and `start-task` are copied, or get a warning if the target has rows", async () => {
   await using live = await startLiveFixture();
   const { from, to, file, must, why } = live;
-  const restart = async (tables: readonly string[]) => {
+  const restart = async (tables: readonly string[], accept: readonly string[] = []) => {
     await must("stop-task", "edit");
-    await must("start-task", await file("edit", tables));
+    await must("start-task", await file("edit", tables, { accept }));
     await live.applied("edit");
   };
   await from.query("CREATE DATABASE edit; USE edit; CREATE TABLE a (id INT PRIMARY KEY); CREATE TABLE b LIKE a; INSERT INTO b VALUES (1)");
@@ -312,7 +317,8 @@ test("tables that come in with `stop-task` and `start-task` are copied, or get a
   await restart(["a"]);
   await from.query("INSERT INTO edit.b VALUES (2)");
   await live.applied("edit");
-  await restart(["a", "b"]);
+  const uncopied = ["26115:edit.b", "36174:edit.b", "36188:edit.b"];
+  await restart(["a", "b"], uncopied);
   expect(await why("edit")).toContain("`edit`.`b` came into the task after replication began");
   await must("pause-task", "edit");
   await to.query("TRUNCATE edit.b");
@@ -320,7 +326,7 @@ test("tables that come in with `stop-task` and `start-task` are copied, or get a
   await live.applied("edit");
   await live.expectEqual("edit");
   await restart(["a"]);
-  await restart(["a", "b"]);
+  await restart(["a", "b"], uncopied);
   await must("update-task", await file("edit", ["a", "b"]), "--no-history");
   await live.applied("edit");
   expect(await why("edit")).not.toContain("came into the task");

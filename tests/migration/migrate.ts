@@ -54,6 +54,8 @@ export async function migrateAndCompare(run: MigrationRun): Promise<void> {
     [
       "name: chaos",
       "task-mode: all",
+      // Doubts that random statements and crashes raise. The comparison below settles them.
+      "accept: [36173, 36197]",
       `target-database: {host: "${to.host}", port: ${to.port}, user: "${to.user}", password: "${to.password}"}`,
       "mysql-instances:",
       "  - {source-id: src-1, block-allow-list: b, syncer-config-name: s}",

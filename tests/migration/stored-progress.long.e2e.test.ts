@@ -15,13 +15,16 @@ const count = async (table: string) => Number((await live.target.sql(`SELECT COU
 const fill = (name: string) =>
   live.source.sql(`CREATE DATABASE ${name}; USE ${name}; CREATE TABLE a (id INT PRIMARY KEY); INSERT a SELECT seq FROM seq_1_to_3000`);
 
+/** The source does not have the table `b` yet. */
+const toCome = (name: string) => ({ accept: [`26173:${name}.b`] });
+
 /** Starts a task whose copy cannot pass the last row of `a` until the result is disposed of. */
 async function startHeldCopy(name: string): Promise<SqlSession> {
   await fill(name);
   await live.target.sql(`CREATE DATABASE ${name}; CREATE TABLE ${name}.a (id INT PRIMARY KEY)`);
   const locker = await openSql(live.target);
   await locker.query(`BEGIN; INSERT ${name}.a VALUES (3000)`);
-  await live.must("start-task", await live.file(name, ["a", "b"]));
+  await live.must("start-task", await live.file(name, ["a", "b"], toCome(name)));
   await expect.poll(() => count(`${name}.a`), patience).toBeGreaterThan(0);
   return locker;
 }
@@ -33,11 +36,11 @@ async function stopHalfWay(name: string): Promise<void> {
 
 test("an incremental task does not start on half a copy, which the first mode still finishes", async () => {
   await stopHalfWay("half");
-  await live.dmctl("start-task", await live.file("half", ["a", "b"], { "task-mode": "incremental" }));
+  await live.dmctl("start-task", await live.file("half", ["a", "b"], { ...toCome("half"), "task-mode": "incremental" }));
   await expect.poll(() => status("half"), patience).toMatch(/36181|"synced": true/);
   expect(await status("half")).toMatch(/36181.*the copy of `half`.`a` is not finished/s);
   await live.must("stop-task", "half");
-  await live.must("start-task", await live.file("half", ["a", "b"]));
+  await live.must("start-task", await live.file("half", ["a", "b"], toCome("half")));
   await live.applied("half");
   await live.expectEqual("half");
   await live.must("stop-task", "half");
@@ -46,7 +49,7 @@ test("an incremental task does not start on half a copy, which the first mode st
 test("a copy does not continue in another target table", async () => {
   await stopHalfWay("moved");
   const routes = { r: { "schema-pattern": "moved", "table-pattern": "a", "target-schema": "moved", "target-table": "b" } };
-  await live.dmctl("start-task", await live.file("moved", ["a", "b"], { routes }));
+  await live.dmctl("start-task", await live.file("moved", ["a", "b"], { ...toCome("moved"), routes }));
   await expect.poll(() => status("moved"), patience).toMatch(/36181|"synced": true/);
   expect(await status("moved")).toMatch(/36181.*`moved`.`a` was copied to `moved`.`a`.*`moved`.`b`/s);
   await live.must("stop-task", "moved");
@@ -62,7 +65,7 @@ test("an incremental task after a finished copy warns of the changes in between,
   await live.must("start-task", incremental);
   await expect.poll(() => status("gap"), patience).toContain("36183");
   await live.must("stop-task", "gap");
-  await live.must("start-task", "--remove-meta", incremental);
+  await live.must("start-task", "--remove-meta", "--accept", "26148,36174,36188", incremental);
   await live.applied("gap");
   await live.must("stop-task", "gap");
   expect(await live.dmctl("check-task", await live.file("gap", ["a"]))).toContain("26119");
@@ -118,7 +121,7 @@ test.each(["copying", "replicating"])("chunks that the target loses are copied a
 
 test("an incremental task whose only start position is lost with its checkpoint stops", async () => {
   const crash = await rememberTarget();
-  await live.must("start-task", await live.file("gone", ["a"], { "task-mode": "incremental" }));
+  await live.must("start-task", await live.file("gone", ["a"], { "task-mode": "incremental", accept: ["26173"] }));
   await expect.poll(() => status("gone"), patience).toContain('"synced": true');
   await fill("gone");
   await live.applied("gone");

@@ -95,7 +95,7 @@ test("a task that is waiting for a lock in the target can be stopped", async () 
 test("rows are found by the target's keys, and its extra columns keep their values", async () => {
   await live.from.query(create("wider", "CREATE TABLE t (id INT PRIMARY KEY, code INT NOT NULL, v INT)"));
   await live.to.query(create("wider", "CREATE TABLE t (extra INT DEFAULT 9, id INT, code INT PRIMARY KEY, v INT)"));
-  await start("wider", await sourceEnd(), incremental);
+  await start("wider", await sourceEnd(), { ...incremental, accept: ["26107:wider.t"] });
   await live.from.query("INSERT wider.t VALUES (1, 10, 0), (2, 20, 0), (3, 30, 0)");
   await live.applied("wider");
   await live.to.query("UPDATE wider.t SET extra = 5");
@@ -110,7 +110,7 @@ test("binlog-schema update supplies a structure that neither server has any more
   const position = await sourceEnd();
   await live.from.query(`SET GLOBAL binlog_row_metadata = NO_LOG; FLUSH TABLES; INSERT past.t VALUES (1, 2);
     SET GLOBAL binlog_row_metadata = FULL; SET sql_log_bin = 0; DROP TABLE past.t; SET sql_log_bin = 1`);
-  await start("past", position, incremental);
+  await start("past", position, { ...incremental, accept: ["26107:past.t", "26173:past.*"] });
   await shows("past", '"stage": "Paused"');
   const file = await live.cluster.writeFile("past.sql", "CREATE TABLE t (id INT PRIMARY KEY, a INT)");
   await ok("binlog-schema", "update", "past", "past", "t", file, "-s", "src");
@@ -181,7 +181,11 @@ test.each([
   const schema = `twice_${name}`;
   await live.from.query(create(schema, "CREATE TABLE t (id INT KEY, v INT); INSERT t VALUES (1, 1), (2, 1)"));
   await live.to.query(create(schema, "CREATE TABLE t (id INT KEY, v INT); INSERT t VALUES (1, 0)"));
-  await start(schema, { loader: { "on-duplicate-logical": name, "import-mode": mode } }, { "task-mode": "full" });
+  await start(
+    schema,
+    { loader: { "on-duplicate-logical": name, "import-mode": mode } },
+    { "task-mode": "full", accept: ["26113", "34035"] },
+  );
   await shows(schema, '"stage": "Finished"');
   expect(await live.to.query(`SELECT v FROM ${schema}.t`)).toEqual([{ v: kept }, { v: "1" }]);
 });
@@ -203,7 +207,7 @@ test.each([false, true])(
     const table = (collation: string) => `CREATE TABLE t (k VARCHAR(9) COLLATE ${collation} KEY, v INT)`;
     await live.from.query(create(name, `${table("utf8mb4_general_ci")}; INSERT t VALUES ('a', 1), ('b', 1), ('c', 1)`));
     await live.to.query(create(name, table("utf8mb4_bin")));
-    await start(name, { syncer: { "safe-mode": isSafe } });
+    await start(name, { syncer: { "safe-mode": isSafe } }, { accept: [`26107:${name}.t`] });
     await live.applied(name);
     await live.from.query("UPDATE t SET k = 'A' WHERE k = 'a'; REPLACE t VALUES ('B', 2); DELETE FROM t WHERE k = 'C'");
     await live.applied(name);
@@ -263,7 +267,11 @@ test("a worker's metrics follow its task, and the target's session variables app
     ),
   );
   const { host, port, user, password } = live.target;
-  await start("shown", {}, { "target-database": { host, port, user, password, session: { lock_wait_timeout: "77" } } });
+  await start(
+    "shown",
+    {},
+    { "target-database": { host, port, user, password, session: { lock_wait_timeout: "77" } }, accept: ["26112:shown.t", "36174:shown.t"] },
+  );
   await live.from.query("INSERT shown.t VALUES (1, 0)");
   await live.applied("shown");
   expect(await live.to.query("SELECT wait FROM shown.t")).toEqual([{ wait: "77" }]);

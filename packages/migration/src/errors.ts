@@ -9,6 +9,7 @@ import { commonErrors } from "./errors/common.ts";
 import { comparisonErrors } from "./errors/comparison.ts";
 import { configErrors } from "./errors/config.ts";
 import { type Handling, usualHandling } from "./errors/error-class.ts";
+import { findingErrors } from "./errors/findings.ts";
 import { liveErrors } from "./errors/live.ts";
 import { masterErrors } from "./errors/master.ts";
 import { relayErrors } from "./errors/relay.ts";
@@ -21,6 +22,7 @@ export const dmErrors = {
   ...commonErrors,
   ...comparisonErrors,
   ...configErrors,
+  ...findingErrors,
   ...unitErrors,
   ...relayErrors,
   ...shardErrors,

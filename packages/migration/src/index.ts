@@ -26,7 +26,7 @@ export { createLoadUnit } from "./copy/dump/load-unit.ts";
 export { endpointOf } from "./endpoint.ts";
 export { dmErrors } from "./errors.ts";
 export { type Master, type MasterOptions, startMaster } from "./master/dm-master.ts";
-export type { CheckOutcome, MasterMethod, MasterParts, MasterService } from "./master/service-context.ts";
+export type { MasterMethod, MasterParts, MasterService } from "./master/service-context.ts";
 export type { SyncUnitOptions } from "./sync/run/unit-parts.ts";
 export { createSyncUnit, type SyncUnit } from "./sync/sync-unit.ts";
 export { removeMeta } from "./target/meta-schema.ts";

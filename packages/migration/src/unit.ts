@@ -99,6 +99,7 @@ export interface SyncStatus extends ProgressStatus {
   readonly firstBinlog?: string;
   readonly flushedBinlog: string;
   readonly flushedBinlogGtid: string;
+  /** Nothing is left to apply. What users see as `synced` also needs that no finding blocks. */
   readonly synced: boolean;
   readonly binlogType: "remote" | "local";
   readonly secondsBehindMaster: number;
@@ -111,6 +112,8 @@ export interface SyncStatus extends ProgressStatus {
   readonly addedTables?: readonly TableProgress[];
   /** Tables that differ in the target, or whose values may, without any statement failing. */
   readonly warnings?: readonly CodedError[];
+  /** The findings that the task has asked for, by name. They count as accepted. */
+  readonly excused?: readonly string[];
   /** Tables that may still add to `warnings`. */
   readonly uncomparedTables?: number;
   /** The shard DDL lock that holds it up. */

@@ -49,7 +49,8 @@ describe.each([
       ),
       new Map([["s", source]]),
     );
-    return { ...(made as SubtaskConfig), blockAllowList: only("shop"), ...change };
+    // The source's binlog leaves a database out.
+    return { ...(made as SubtaskConfig), blockAllowList: only("shop"), accept: ["26174"], ...change };
   };
   const unfiltered = { ignoreCheckingItems: ["binlog_db"] };
   const only = (...schemas: string[]) => ({ doDbs: schemas, ignoreDbs: [], doTables: [], ignoreTables: [] });
@@ -78,15 +79,24 @@ describe.each([
       "table structure compatibility check",
     ]);
     expect(outcome.report.results[0]?.errors).toEqual([
-      { severity: "warn", short_error: expect.stringMatching(/omits TRUNCATE.*default database is one of lost$/) },
+      {
+        severity: "warn",
+        code: 26174,
+        class: "blocking",
+        short_error: expect.stringMatching(/omits TRUNCATE.*default database is one of lost,/),
+      },
     ]);
     expect(outcome.report.results.at(-1)?.errors).toEqual([
-      { severity: "warn", short_error: "table `shop`.`nopk` primary/unique key does not exist" },
+      { severity: "warn", code: 26172, class: "note", short_error: "table `shop`.`nopk` primary/unique key does not exist" },
     ]);
     expect(outcome.text).toContain("no errors but some warnings");
   });
 
-  test("`all` ignored checks nothing; single items are left out", async () => {
+  test("an ignored check shows only what blocks", async () => {
+    expect(await checkTask(world, [subtask({ ignoreCheckingItems: ["all"], accept: [] })])).toMatchObject({
+      passed: false,
+      report: { results: [{ errors: [{ code: 26174, accept: "26174" }] }] },
+    });
     expect(await checkTask(world, [subtask({ ignoreCheckingItems: ["all"] })])).toMatchObject({ passed: true, text: "" });
     expect(await checkTask(world, [subtask({ ignoreCheckingItems: ["version", "table_schema", "binlog_db"] })])).toMatchObject({
       text: "pre-check is passed. ",

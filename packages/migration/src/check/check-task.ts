@@ -3,14 +3,15 @@
  * remedy.
  */
 
-import { isCodedError, timeLimit, type World } from "@skein/base";
-import { type Connection, MysqlConnectionError, MysqlServerError, quoteTable, type TableDefinition } from "@skein/mysql";
+import { type CodedError, isCodedError, timeLimit, type World } from "@skein/base";
+import { type Connection, MysqlConnectionError, MysqlServerError, quoteIdentifier, quoteTable, type TableDefinition } from "@skein/mysql";
 import type { SubtaskConfig } from "../config/subtask-config.ts";
 import { doesDump, doesLoad, doesSync } from "../config/task-mode.ts";
 import { parseExtraArguments } from "../copy/core/extra-args.ts";
 import { leanestRowImage, logsEveryCascade } from "../copy/source/source.ts";
 import { dmErrors } from "../errors.ts";
 import { routedTables } from "../filter/core/table-selection.ts";
+import { blockingNames, blockingOf, refusalFor } from "../findings.ts";
 import { nameFolding, readServerDefaults } from "../sync/ddl/server-defaults.ts";
 import { hasStartPosition } from "../sync/log/start-point.ts";
 import { isOwnSource, ownSourceFaults } from "../target/own-source.ts";
@@ -25,7 +26,11 @@ import {
   checkHead,
   detailOf,
   fail,
+  found,
+  missedChanges,
+  missedTables,
   passedText,
+  reportedProblem,
   reportOf,
   warn,
 } from "./core/report.ts";
@@ -54,10 +59,13 @@ import {
 import { twinSourceRisks } from "./twin-sources.ts";
 
 export interface CheckOutcome {
+  /** No check has failed, and no blocking finding is left. */
   readonly passed: boolean;
   /** The `msg` of `check-task`: of a failed check, the text of error 26005. */
   readonly text: string;
   readonly report: CheckReport;
+  /** Notes and accepted ones too. */
+  readonly findings: readonly CodedError[];
 }
 
 export interface CheckOptions {
@@ -68,14 +76,17 @@ export interface CheckOptions {
   readonly startTime?: string;
   /** The task starts anew, whatever checkpoints the target has. */
   readonly removesMeta?: boolean;
+  /** Leaves out the checks that concern only a start. */
+  readonly isRunning?: boolean;
   /** Those that the cluster has started. */
   readonly started?: readonly SubtaskConfig[];
-  /** Those that it has created or stopped. Resuming one runs no prechecks. */
+  /** Those that it has created or stopped. */
   readonly stopped?: readonly SubtaskConfig[];
   readonly signal?: AbortSignal;
 }
 
 const checkTimeMsMax = 30 * 60_000;
+const startItems = ["conn_number", "dump_privilege", "meta_position", "import_mode", "version"];
 
 /**
  * Throws coded errors when a server cannot be asked at all: 10001 (scope upstream or downstream), 26001 for tables that
@@ -89,14 +100,30 @@ export async function checkTask(world: World, subtasks: readonly SubtaskConfig[]
     () => new Error("prechecks took longer than 30 minutes"),
   );
   const limits = { errorsMax: options.errorsMax ?? 10, warningsMax: options.warningsMax ?? 10 };
-  const report = reportOf(await runChecks(world, subtasks, options, limit.signal), limits);
-  if (report.summary.passed) return { passed: true, text: passedText(report), report };
-  const failure = dmErrors.checkFailed([checkHead, "check was failed, please see detail", detailOf(report)]).with({ class: "dm-master" });
-  return {
-    passed: false,
-    text: failure.message,
-    report,
-  };
+  const { accept = [], ignoreCheckingItems = [] } = subtasks[0] ?? {};
+  const all = await runChecks(world, subtasks, options, limit.signal).catch((error: unknown) => {
+    // With `all`, a task may be started while its servers are away.
+    if (ignoreCheckingItems.includes("all") && dmErrors.databaseDriver.is(error)) return [];
+    throw error;
+  });
+  // Ignoring a check hides its failures and notes. A blocking finding has to be accepted by its own name.
+  const checked = all.flatMap(({ item, problems }) => {
+    if (!ignoreCheckingItems.some((name) => name === "all" || name === item.item)) return { item, problems };
+    const left = problems.filter(({ finding }) => finding !== undefined && blockingOf([finding], accept).length > 0);
+    return left.length === 0 ? [] : { item, problems: left };
+  });
+  const findings = checked
+    .flatMap(({ problems }) => problems)
+    .flatMap(({ severity, finding, short_error }) => (severity === "fail" ? [] : (finding ?? dmErrors.note([short_error]))));
+  const report = reportOf(
+    checked.map((each, id) => resultOf(id, each, accept)),
+    limits,
+  );
+  if (report.summary.passed) return { passed: true, text: passedText(report), report, findings };
+  const blocking = blockingNames(findings, accept);
+  const problem = `check was failed, please see detail${blocking.length === 0 ? "" : `: ${refusalFor(blocking).message}`}`;
+  const failure = dmErrors.checkFailed([checkHead, problem, detailOf(report)]).with({ class: "dm-master" });
+  return { passed: false, text: failure.message, report, findings };
 }
 
 interface Item {
@@ -109,14 +136,19 @@ interface Item {
   readonly run: () => Promise<readonly CheckProblem[]> | readonly CheckProblem[];
 }
 
+interface Checked {
+  readonly item: Item;
+  readonly problems: readonly CheckProblem[];
+}
+
 async function runChecks(
   world: World,
   subtasks: readonly SubtaskConfig[],
-  { startTime = "", removesMeta = false, started = [], stopped = [] }: CheckOptions,
+  { startTime = "", removesMeta = false, isRunning = false, started = [], stopped = [] }: CheckOptions,
   signal: AbortSignal,
-): Promise<CheckResult[]> {
+): Promise<Checked[]> {
   const [first] = subtasks;
-  if (first === undefined || first.ignoreCheckingItems.includes("all")) return [];
+  if (first === undefined) return [];
   await using stack = new AsyncDisposableStack();
   const target = stack.use(await open(world, first.to, "downstream", signal));
   const sources: Source[] = [];
@@ -130,10 +162,10 @@ async function runChecks(
     ...sources.flatMap((source) => sourceItems(world, source, target, { startTime, removesMeta }, signal)),
     ...structureItems(world, sources, target, { removesMeta, started, stopped, startTime }, signal),
     ...importModeItems(subtasks),
-  ].filter(({ item }) => !first.ignoreCheckingItems.includes(item));
-  const results: CheckResult[] = [];
-  for (const [id, item] of items.entries()) results.push(await runItem(id, item, signal));
-  return results;
+  ].filter(({ item }) => !(isRunning && startItems.includes(item)));
+  const checked: Checked[] = [];
+  for (const item of items) checked.push({ item, problems: await runItem(item, signal) });
+  return checked;
 }
 
 function importModeItems(subtasks: readonly SubtaskConfig[]): Item[] {
@@ -153,22 +185,24 @@ function importModeItems(subtasks: readonly SubtaskConfig[]): Item[] {
   ];
 }
 
-async function runItem(id: number, item: Item, signal: AbortSignal): Promise<CheckResult> {
-  let problems: readonly CheckProblem[];
+async function runItem(item: Item, signal: AbortSignal): Promise<readonly CheckProblem[]> {
   try {
-    problems = await item.run();
+    return await item.run();
   } catch (error) {
     signal.throwIfAborted();
     if (!(error instanceof MysqlServerError || error instanceof MysqlConnectionError || isCodedError(error))) throw error;
-    problems = fail(isCodedError(error) ? error.detail : `Message: database driver error, RawCause: ${error.message}`);
+    return fail(isCodedError(error) ? error.detail : `Message: database driver error, RawCause: ${error.message}`);
   }
+}
+
+function resultOf(id: number, { item, problems }: Checked, accept: readonly string[]): CheckResult {
   const state = problems.some(({ severity }) => severity === "fail") ? "fail" : problems.length > 0 ? "warn" : "success";
   return {
     id,
     name: item.name,
     desc: item.desc,
     state,
-    ...(state === "success" ? {} : { errors: problems, instruction: item.instruction }),
+    ...(state === "success" ? {} : { errors: problems.map((problem) => reportedProblem(problem, accept)), instruction: item.instruction }),
     ...(item.address === undefined ? {} : { extra: `address of db instance - ${item.address}` }),
   };
 }
@@ -374,9 +408,9 @@ function sourceItems(
       async () => {
         if (source.shadowTables.length === 0) return [];
         const names = source.shadowTables.map(({ schema, table }) => quoteTable(schema, table));
-        const found = `a gh-ost or pt-online-schema-change run is in progress: ${names.join(", ")}`;
+        const run = `a gh-ost or pt-online-schema-change run is in progress: ${names.join(", ")}`;
         const resumes = doesSync(subtask) && !removesMeta && startTime === "" && (await followsTools(source, target, signal));
-        return resumes ? warn(`${found}; the task follows it, or stops at the swap (36046) if the run began before the task`) : fail(found);
+        return resumes ? warn(`${run}; the task follows it, or stops at the swap (36046) if the run began before the task`) : fail(run);
       },
     );
   }
@@ -399,22 +433,29 @@ async function dumpPrivilegeProblems(source: Source, signal: AbortSignal): Promi
   const facts = { flavor: connection.flavor, consistency, tables, rowImage, logsCascades: await logsEveryCascade(connection, signal) };
   const lacking = lackingForCopy(grants, { ...facts, isDump: subtask.mode === "dump" });
   if (lacking.length > 0) return fail(lacking.join(""));
-  // Servers do not list the tables that an account has no privilege on.
+  if (subtask.mode !== "full" || consistency !== null) return [];
+  if (lackingForCopy(grants, { ...facts, consistency: "auto", isDump: true }).length === 0) return [];
+  return warn("without RELOAD or LOCK TABLES the copy is not a snapshot, so the source must not be written to meanwhile");
+}
+
+/** Servers do not list the tables that an account has no privilege on. */
+async function hiddenTableProblems(source: Source, signal: AbortSignal): Promise<CheckProblem[]> {
+  const { subtask, grants, tables } = source;
   const areListed = (names: readonly string[]) => names.length > 0 && names.every((name) => /^[^*?~[]+$/.test(name));
   const { doDbs, doTables } = subtask.blockAllowList;
   const seesSchemas = grants.has("SELECT") || areListed(doDbs) || areListed(doTables.map(({ schema }) => schema));
   const problems = seesSchemas
     ? []
-    : warn(
+    : missedTables(
         "without SELECT on *.*, databases that the account cannot see are not copied or compared, though their changes are replicated; list them by name in `do-dbs` to have them checked",
       );
-  if (subtask.mode === "full" && consistency === null && lackingForCopy(grants, { ...facts, consistency: "auto", isDump: true }).length > 0)
-    problems.push(...warn("without RELOAD or LOCK TABLES the copy is not a snapshot, so the source must not be written to meanwhile"));
   // A table that is listed by name and hidden is reported as an entry that matches nothing.
   const isEachNamed = areListed(doTables.map(({ table }) => table));
   const named = new Set(isEachNamed ? tables.map(({ schema }) => schema) : []);
   for (const schema of (await unreadableSchemas(source, signal)).filter((each) => !named.has(each)))
-    problems.push(...warn(`without SELECT on \`${schema}\`.*, tables that the account cannot see are not copied or compared`));
+    problems.push(
+      ...missedTables(`without SELECT on ${quoteIdentifier(schema)}.*, tables that the account cannot see are not copied or compared`),
+    );
   return problems;
 }
 
@@ -428,7 +469,9 @@ async function binlogSchemaProblems({ connection, tables }: Source, signal: Abor
   const sessions = only.length > 0 ? `is not one of ${only.join(", ")}` : `is one of ${without.join(", ")}`;
   const joined = `if the source has \`binlog-do-db=${only.join()}\` in one line, that is one name and nothing is logged; give each database its own line`;
   return [
-    ...warn(`the binlog omits TRUNCATE, ALTER and other schema changes of the task's tables if the session's default database ${sessions}`),
+    ...missedChanges(
+      `the binlog omits TRUNCATE, ALTER and other schema changes of the task's tables if the session's default database ${sessions}`,
+    ),
     ...(only.length > 1 ? warn(joined) : []),
   ];
 }
@@ -486,6 +529,7 @@ function structureItems(
           if (subtask.mode !== "dump") ofTask.unshift(...(await nativeReplicationRisks(subtask.sourceId, connection, target, signal)));
           if (replicates) ofTask.push(...(await failedStatementRisks(source, signal)));
           problems.unshift(...(await ownSqlProblems(source, target, signal)));
+          if (doesDump(subtask) || replicates) problems.unshift(...(await hiddenTableProblems(source, signal)));
           if (subtask.mode === "all") problems.unshift(...unevenSelection(source));
           if (isCopying) problems.unshift(...(await dumperProblems(source, target, signal)));
         }
@@ -498,7 +542,7 @@ function structureItems(
             ofTask.unshift(...(gaps.length > 0 ? gaps : await presentStartRisks(source, target, { removesMeta }, signal)));
           }
         for (const { subtask } of removesMeta ? [] : sources) ofTask.unshift(...(await cutoverRisks(subtask, target, signal)));
-        return [...ofTask.flatMap(({ message }) => warn(message)), ...problems];
+        return [...ofTask.map(found), ...problems];
       },
     },
   ];

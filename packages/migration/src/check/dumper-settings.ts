@@ -4,7 +4,7 @@ import { askedTables, parseExtraArguments, whereOf, whereSql } from "../copy/cor
 import { zoneOffset } from "../expression/core/local-time.ts";
 import { selectionOf } from "../filter/core/table-selection.ts";
 import { knowsZone } from "../live/servers.ts";
-import type { CheckProblem } from "./core/report.ts";
+import { type CheckProblem, missedTables } from "./core/report.ts";
 import { refusalOf } from "./own-sql.ts";
 import type { Source } from "./source-facts.ts";
 
@@ -12,12 +12,12 @@ export async function dumperProblems(source: Source, target: Connection, signal:
   const { dumper } = source.subtask;
   const where = whereOf(source.subtask);
   const warnings = [
-    ...(await unmatchedArguments(source, signal)),
     ...(dumper.where !== "" && dumper.where !== where ? ["`--where` in `extra-args` replaces `where`; join the two with AND"] : []),
     ...(dependsOnZone(source, where) ? await zoneDoubts(source, target, signal) : []),
   ];
   return [
     ...(await whereRefusals(source, where, signal)),
+    ...(await unmatchedArguments(source, signal)).flatMap(missedTables),
     ...warnings.map((text): CheckProblem => ({ severity: "warn", short_error: text })),
   ];
 }

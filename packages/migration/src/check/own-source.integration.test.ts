@@ -31,7 +31,8 @@ test("the prechecks refuse a task whose changes another task would bring back", 
   const own = testSubtask(one, other, { mode: "all", blockAllowList: { ...emptyTableFilter, doDbs: ["shop"] } });
   const back = testSubtask(other, one, { name: `${own.name}-back`, sourceId: "new" });
   const verdict = async (stage: "started" | "stopped", change: Partial<SubtaskConfig> = {}) => {
-    const { passed, text } = await checkTask(world, [own], { [stage]: [{ ...back, ...change }] });
+    // That leaves the failures.
+    const { passed, text } = await checkTask(world, [{ ...own, accept: ["26158"] }], { [stage]: [{ ...back, ...change }] });
     return { passed, isNamed: text.includes("26158") };
   };
   expect(await verdict("started")).toEqual({ passed: false, isNamed: true });
@@ -52,8 +53,8 @@ test("the prechecks warn of a task that would bring back tables which do not exi
   const [own, back] = [testSubtask(one, other, { mode: "all" }), testSubtask(other, one, { name: "fallback", sourceId: "new" })];
   const verdict = async (ownDbs: string[], backDbs: string[], mode: SubtaskConfig["mode"] = "all") => {
     const listed = (subtask: SubtaskConfig, doDbs: string[]) => ({ ...subtask, blockAllowList: { ...subtask.blockAllowList, doDbs } });
-    const { passed, text } = await checkTask(world, [{ ...listed(own, ownDbs), mode }], { started: [listed(back, backDbs)] });
-    expect(passed).toBe(true);
+    const { report, text } = await checkTask(world, [{ ...listed(own, ownDbs), mode }], { started: [listed(back, backDbs)] });
+    expect(report.summary.failed).toBe(0);
     return /26158.*?replicates (\S+)/.exec(text)?.[1];
   };
   expect(await verdict(["shop"], ["shop"])).toBe("`shop`.`*`");

@@ -4,7 +4,7 @@ import { type Connection, quoteTable } from "@skein/mysql";
 import type { SubtaskConfig } from "../config/subtask-config.ts";
 import { leanestRowImage } from "../copy/source/source.ts";
 import { routedTables } from "../filter/core/table-selection.ts";
-import type { CheckProblem } from "./core/report.ts";
+import { type CheckProblem, missedChanges } from "./core/report.ts";
 import { rowImageProblems, type TablePair } from "./core/row-images.ts";
 import { readGrants, readTables, type Source, variable } from "./source-facts.ts";
 import { readPrograms, type SourceProgram } from "./source-programs.ts";
@@ -33,7 +33,7 @@ export async function checkRowImages(
   if (connection.flavor === "mariadb") problems.push(...(await unseenTriggers(connection, tables, signal)));
   if ((await variable(connection, "binlog_row_image", signal)).toUpperCase() === rowImage) return problems;
   // That session may never touch the task's tables.
-  return problems.map(({ short_error }) => ({ severity: "warn", short_error: `in a session, ${short_error}` }));
+  return problems.map((problem) => ({ ...problem, severity: "warn", short_error: `in a session, ${problem.short_error}` }));
 }
 
 export async function readTablePairs(source: Source, target: Connection, signal: AbortSignal): Promise<TablePair[]> {
@@ -52,16 +52,16 @@ export async function readTablePairs(source: Source, target: Connection, signal:
 
 function unloggedAssignments({ name, timing, body }: SourceProgram): CheckProblem[] {
   if (timing !== "BEFORE UPDATE" || !/\bNEW\b/i.test(body)) return [];
-  const short_error = `with a partial row image, the binlog lacks what the trigger ${name} sets during INSERT … ON DUPLICATE KEY UPDATE`;
-  return [{ severity: "warn", short_error }];
+  const reason = `with a partial row image, the binlog lacks what the trigger ${name} sets during INSERT … ON DUPLICATE KEY UPDATE`;
+  return missedChanges(reason);
 }
 
 async function unseenTriggers(connection: Connection, tables: readonly TablePair[], signal: AbortSignal): Promise<CheckProblem[]> {
   const grants = await readGrants(connection, signal);
   const unseen = tables.find(({ source }) => !grants.has("TRIGGER", source.schema, source.name))?.source;
   if (unseen === undefined) return [];
-  const short_error =
+  const reason =
     "with a partial row image, the binlog lacks what a BEFORE UPDATE trigger sets during INSERT … ON DUPLICATE KEY UPDATE, and the source's " +
     `account cannot see whether tables such as ${quoteTable(unseen.schema, unseen.name)} have one; grant it TRIGGER, or set binlog_row_image = FULL`;
-  return [{ severity: "warn", short_error }];
+  return missedChanges(reason);
 }

@@ -1,5 +1,6 @@
 /** Inputs of the prechecks: the task's tables on each source, their definitions, and privileges. */
 
+import { isDeepStrictEqual } from "node:util";
 import { causeText, isCodedError, type World } from "@skein/base";
 import {
   anyCase,
@@ -8,6 +9,7 @@ import {
   MysqlServerError,
   openConnection,
   parseCreateTable,
+  quoteIdentifier,
   quoteTable,
   type TableDefinition,
 } from "@skein/mysql";
@@ -22,6 +24,7 @@ import { mayRead } from "../live/servers.ts";
 import { tableText } from "../target/core/shown-table.ts";
 import { showCreateTable } from "../target/show-create.ts";
 import { type Grants, parseGrants } from "./core/grants.ts";
+import { type CheckProblem, missedTables, warn } from "./core/report.ts";
 import { unmigratedStorage } from "./core/storage-risks.ts";
 import { refuseOldSource } from "./core/tested-versions.ts";
 
@@ -33,6 +36,8 @@ export interface Source {
   readonly subtask: SubtaskConfig;
   readonly connection: Connection;
   readonly tables: readonly SourceTable[];
+  /** All that the account can see, also those outside the task. */
+  readonly schemas: readonly string[];
   /** Shadow tables of an online DDL in progress. */
   readonly shadowTables: readonly { readonly schema: string; readonly table: string; readonly realTable: string }[];
   /** A user's databases that the task would select if they were not named like system databases, such as `Sys`. */
@@ -91,7 +96,9 @@ export async function readSource(subtask: SubtaskConfig, connection: Connection,
   const leftOut = (connection.isTiDB ? [] : (rows as [string, string][])).filter(([schema, table]) => isLeftOut(schema, table));
   const likeSystemSchemas = [...new Set(leftOut.map(([schema]) => schema))];
   const tables = await withoutDropped(await readTables(connection, names, signal), connection, signal);
-  return { subtask, connection, tables, shadowTables, likeSystemSchemas, grants: await readGrants(connection, signal) };
+  const listed = await connection.query("SELECT SCHEMA_NAME FROM information_schema.SCHEMATA ORDER BY 1", signal);
+  const schemas = listed.rows.map(([schema]) => schema ?? "");
+  return { subtask, connection, tables, schemas, shadowTables, likeSystemSchemas, grants: await readGrants(connection, signal) };
 }
 
 /** Applications drop tables during the checks. Only one that is still listed and cannot be read is a problem. */
@@ -102,9 +109,18 @@ async function withoutDropped(tables: SourceTable[], connection: Connection, sig
   return tables.filter(({ schema, table, definition }) => definition !== null || listed.has(quoteTable(schema, table)));
 }
 
-/** Describes the entries of lists, the routes and the filters that select nothing that the account can see. */
-export async function unmatchedEntries({ subtask, connection, tables }: Source, signal: AbortSignal): Promise<string[]> {
-  const { rows } = await connection.query("SELECT SCHEMA_NAME FROM information_schema.SCHEMATA", signal);
+/** The entries of lists, the routes and the filters that select nothing that the account can see. `sources` are all of the task. */
+export async function unmatchedEntries(source: Source, sources: readonly Source[], signal: AbortSignal): Promise<CheckProblem[]> {
+  const { subtask, connection, tables, schemas: present } = source;
+  const advised = (text: string) => `${text} at ${subtask.from.host}:${subtask.from.port}; check its spelling and the account's privileges`;
+  // Shards share one list, of which each has a part.
+  const sharing =
+    tables.length === 0 ? [source] : sources.filter((each) => isDeepStrictEqual(each.subtask.blockAllowList, subtask.blockAllowList));
+  const nowhere = unmatchedDoEntries(
+    subtask,
+    sharing.flatMap((each) => each.schemas),
+    sharing.flatMap((each) => each.tables),
+  );
   const { filter } = selectionOf(subtask);
   const { ignoreDbs, ignoreTables } = subtask.blockAllowList;
   // A wildcard that excludes may be meant for names to come.
@@ -121,51 +137,54 @@ export async function unmatchedEntries({ subtask, connection, tables }: Source, 
     ? []
     : (await connection.query("SELECT TABLE_SCHEMA, TABLE_NAME FROM information_schema.TABLES", signal)).rows;
   return [
-    ...unmatchedDoEntries(
-      subtask,
-      rows.map(([schema]) => schema ?? ""),
-      tables,
+    // A load takes its tables from the dump, and checks the list against that.
+    ...unmatchedDoEntries(subtask, present, tables).flatMap(({ text, name }) =>
+      subtask.mode !== "load" && nowhere.some((entry) => entry.text === text)
+        ? missedTables(`${name}: ${advised(text)}`)
+        : warn(advised(text)),
     ),
     ...rules.flatMap(({ key, schema, table }) => {
       const [schemas, names] = [compilePattern(schema, subtask.caseSensitive), compilePattern(table, subtask.caseSensitive)];
-      if (!rows.some(([name]) => schemas.matches(name ?? ""))) return `${key}: "${schema}" matches no database`;
+      if (!present.some((name) => schemas.matches(name))) return warn(advised(`${key}: "${schema}" matches no database`));
       // Rules name the source's tables, and a server may also have a database with the name that they get in the target.
-      if (key === "filters" && !rows.some(([name]) => schemas.matches(name ?? "") && filter.schemaAllowed(name ?? "")))
-        return `${key}: "${schema}" matches no database that the task migrates`;
+      if (key === "filters" && !present.some((name) => schemas.matches(name) && filter.schemaAllowed(name)))
+        return warn(advised(`${key}: "${schema}" matches no database that the task migrates`));
       const isMatched = table === "" || table === "*" || all.some(([of, name]) => schemas.matches(of ?? "") && names.matches(name ?? ""));
-      return isMatched ? [] : `${key}: "${schema}.${table}" matches no table`;
+      return isMatched ? [] : warn(advised(`${key}: "${schema}.${table}" matches no table`));
     }),
   ];
 }
 
-/** The same for `do-dbs` and `do-tables` among these schemas and tables. */
+/** The same for `do-dbs` and `do-tables` among these schemas and tables. `name` is the entry, quoted. */
 export function unmatchedDoEntries(
   subtask: SubtaskConfig,
   schemas: readonly string[],
   tables: readonly Pick<SourceTable, "schema" | "table">[],
-): string[] {
+): { readonly text: string; readonly name: string }[] {
   const { doDbs, doTables } = subtask.blockAllowList;
   return [
     ...doDbs.flatMap((pattern) => {
       const filter = filterOf({ doDbs: [pattern] }, subtask);
-      return schemas.some((schema) => filter.schemaAllowed(schema)) ? [] : `do-dbs: "${pattern}" matches no database`;
+      return schemas.some((schema) => filter.schemaAllowed(schema))
+        ? []
+        : { text: `do-dbs: "${pattern}" matches no database`, name: `${quoteIdentifier(pattern)}.*` };
     }),
     ...doTables.flatMap((pattern) => {
       const filter = filterOf({ doTables: [pattern] }, subtask);
       const isMatched = tables.some(({ schema, table }) => filter.tableAllowed(schema, table));
-      return isMatched ? [] : `do-tables: "${pattern.schema}.${pattern.table}" matches no table in the allowed databases`;
+      const text = `do-tables: "${pattern.schema}.${pattern.table}" matches no table in the allowed databases`;
+      return isMatched ? [] : { text, name: quoteTable(pattern.schema, pattern.table) };
     }),
   ];
 }
 
 /** The task's schemas that the account may not read as a whole, so that the server may hide tables of them. */
-export async function unreadableSchemas({ subtask, connection, grants }: Source, signal: AbortSignal): Promise<string[]> {
+export async function unreadableSchemas({ subtask, connection, schemas, grants }: Source, signal: AbortSignal): Promise<string[]> {
   const { filter } = selectionOf(subtask);
   if (grants.has("SELECT")) return grants.schemasWithout("SELECT").filter((schema) => filter.schemaAllowed(schema));
-  const { rows } = await connection.query("SELECT SCHEMA_NAME FROM information_schema.SCHEMATA ORDER BY 1", signal);
   const unreadable: string[] = [];
   // Only the server knows which of several matching grants it uses.
-  for (const [schema] of rows as [string][])
+  for (const schema of schemas)
     if (filter.schemaAllowed(schema) && !(await mayRead(connection, quoteTable(schema, "skein_privilege_check"), signal)))
       unreadable.push(schema);
   return unreadable;
@@ -186,12 +205,14 @@ export function overruledEntries({ subtask, tables }: Source): string[] {
 }
 
 /** A table has to be in both lists. Names the databases of which that leaves nothing. */
-export function emptiedSchemas({ subtask }: Source): string[] {
+export function emptiedSchemas({ subtask }: Source): CheckProblem[] {
   const { doDbs, doTables } = subtask.blockAllowList;
   const filter = filterOf({ doTables }, subtask);
   return doDbs
     .filter((schema) => isPlainName(schema) && !isSystemSchema(schema) && !filter.schemaAllowed(schema))
-    .map((schema) => `do-dbs: "${schema}" has no entry in do-tables, so none of its tables is migrated`);
+    .flatMap((schema) =>
+      missedTables(`${quoteIdentifier(schema)}.*: do-dbs: "${schema}" has no entry in do-tables, so none of its tables is migrated`),
+    );
 }
 
 const filterOf = (entry: Partial<TableFilterRules>, subtask: SubtaskConfig) =>

@@ -6,7 +6,7 @@ import { endpointOf } from "../endpoint.ts";
 import { isServerFault } from "../errors.ts";
 import { endOfLog } from "../relay/source-log.ts";
 import { positionAtTime } from "../sync/log/start-time.ts";
-import { type CheckProblem, fail, warn } from "./core/report.ts";
+import { type CheckProblem, fail, missedChanges } from "./core/report.ts";
 import type { Source } from "./source-facts.ts";
 
 type Meta = NonNullable<SubtaskConfig["meta"]>;
@@ -45,7 +45,7 @@ async function disagreement(world: World, { subtask, connection }: Source, meta:
     const [used, ignored] = subtask.enableGtid ? [given, there] : [there, given];
     if (gtidSetContains(ignored, used)) return [];
     const [counts, other] = subtask.enableGtid ? ["binlog-gtid", "binlog-pos"] : ["binlog-pos", "binlog-gtid"];
-    return warn(
+    return missedChanges(
       `${counts} is later than ${other}, which is ignored with enable-gtid: ${subtask.enableGtid}, so the changes in between are left out`,
     );
   } catch (error) {
@@ -72,7 +72,7 @@ async function readingProblems(
     if (startTime !== "") {
       const { origins } = await positionAtTime(world, startTime, { connection, endpoint, serverId, retryCountMax: 0 }, limit.signal);
       const own = Number((await connection.query("SELECT @@server_id", limit.signal)).rows[0]?.[0]);
-      return origins.values().some((id) => id !== own) ? warn(primarysTimes) : [];
+      return origins.values().some((id) => id !== own) ? missedChanges(primarysTimes) : [];
     }
     if (meta === null) return [];
     const gtidSet = meta.binlogGtid === "" || !subtask.enableGtid ? null : parseGtidSet(meta.binlogGtid, connection.flavor);
@@ -87,7 +87,7 @@ async function readingProblems(
       // With GTIDs, replication goes back to the start of the transaction.
       if (subtask.enableGtid) break;
       const first = events.find(({ kind }) => kind !== "rotate" && kind !== "format");
-      if (first !== undefined) return first.kind === "tableMap" || first.kind === "rowsQuery" ? warn(insideTransaction) : [];
+      if (first !== undefined) return first.kind === "tableMap" || first.kind === "rowsQuery" ? missedChanges(insideTransaction) : [];
     }
     return gtidSet === null ? [] : omittedOrigins(gtidSet, (await endOfLog(connection, limit.signal)).gtidSet);
   } catch (error) {
@@ -112,7 +112,7 @@ function omittedOrigins(start: GtidSet, logged: GtidSet | null): CheckProblem[] 
   const named = new Set(originsOf(start));
   const omitted = originsOf(logged).filter((origin) => !named.has(origin));
   if (omitted.length === 0) return [];
-  return warn(
+  return missedChanges(
     `binlog-gtid names nothing of ${omitted.join(", ")}, so all of those transactions are replicated, also ones that the target has`,
   );
 }

@@ -16,7 +16,7 @@ import { createFilterRisks } from "./core/filter-risks.ts";
 import { foreignCheckpoints } from "./core/foreign-checkpoints.ts";
 import { keyOrderRisks, type OrderedKey, orderedKeysOf } from "./core/key-order.ts";
 import { type DeleteLink, deleteLinks, missedCascadeRisks, paddedCascadeRisks } from "./core/missed-cascades.ts";
-import type { CheckProblem } from "./core/report.ts";
+import { type CheckProblem, fail, found, warn } from "./core/report.ts";
 import { routeRisks } from "./core/route-risks.ts";
 import { rowFilterProblems } from "./core/row-filters.ts";
 import {
@@ -44,13 +44,17 @@ import {
   writtenTableRisks,
 } from "./target-contents.ts";
 
-const warning = ({ message }: { readonly message: string }): CheckProblem => ({ severity: "warn", short_error: message });
-
 /** The source is read as it is now, and the target as the task has left it. */
 const unlessBehind = (problem: CheckProblem): CheckProblem =>
   problem.severity === "warn"
     ? { ...problem, short_error: `${problem.short_error}; ignore this if an ALTER is still to be replicated` }
     : problem;
+
+/** Only before a copy. Later the target may just be behind, so the status and the cutover judge it. */
+const asDifference =
+  (table: string) =>
+  (problem: CheckProblem): CheckProblem =>
+    problem.severity === "warn" ? { ...problem, finding: dmErrors.definitionDiffers([table, [problem.short_error]]) } : problem;
 
 interface Start {
   /** The task is about to copy its tables from the beginning. */
@@ -87,17 +91,12 @@ export async function structureProblems(
   const targetLogsCascades = await logsCascades(target, signal);
   for (const source of sources) {
     const { subtask, connection, tables } = source;
-    for (const entry of await unmatchedEntries(source, signal))
-      problems.push(
-        warning({ message: `${entry} at ${subtask.from.host}:${subtask.from.port}; check its spelling and the account's privileges` }),
-      );
     problems.push(
-      ...[
-        ...overruledEntries(source),
-        ...emptiedSchemas(source),
-        ...source.likeSystemSchemas.map((schema) => dmErrors.likeSystemSchema([quoteIdentifier(schema)]).message),
-        ...routeRisks(subtask, tables),
-      ].map((message) => warning({ message })),
+      ...(await unmatchedEntries(source, sources, signal)),
+      ...overruledEntries(source).flatMap(warn),
+      ...emptiedSchemas(source),
+      ...source.likeSystemSchemas.map((schema) => found(dmErrors.likeSystemSchema([quoteIdentifier(schema)]))),
+      ...routeRisks(subtask, tables).flatMap(warn),
     );
     const definitions = tables.flatMap(({ definition }) => definition ?? []);
     if (replicates) problems.push(...rowFilterProblems(subtask, definitions));
@@ -113,10 +112,10 @@ export async function structureProblems(
     const hasCascades = await logsCascades(connection, signal);
     if (subtask.mode !== "dump" && !hasCascades && targetLogsCascades) {
       links.push(...deleteLinks(definitions));
-      problems.push(...paddedCascadeRisks(definitions).map(warning));
+      problems.push(...paddedCascadeRisks(definitions).map(found));
     }
-    if (replicates && !hasCascades) problems.push(...(await switchedCheckRisks(connection, definitions, signal)).map(warning));
-    if (replicates) problems.push(...(await outsideUnionRisks(source, signal)).map(warning));
+    if (replicates && !hasCascades) problems.push(...(await switchedCheckRisks(connection, definitions, signal)).map(found));
+    if (replicates) problems.push(...(await outsideUnionRisks(source, signal)).map(found));
     const selection = selectionOf(subtask);
     if (subtask.mode !== "dump") schemas.push(...(await readRoutedSchemas(connection, selection, signal)));
     const isMigrated = (schema: string, table: string) => selection.filter.tableAllowed(schema, table);
@@ -139,8 +138,10 @@ export async function structureProblems(
         problems.push({ severity: "fail", short_error: `structure of ${quoteTable(own.schema, own.table)}: ${own.problem}` });
         continue;
       }
-      if (subtask.mode !== "dump" && existing[index]?.isView === true)
-        problems.push({ severity: isFresh ? "fail" : "warn", short_error: dmErrors.viewInTheWay([quoteTable(schema, table)]).message });
+      if (subtask.mode !== "dump" && existing[index]?.isView === true) {
+        const error = dmErrors.viewInTheWay([quoteTable(schema, table)]);
+        problems.push(...(isFresh ? fail(error.message) : [found(error)]));
+      }
       const there = existing[index]?.definition ?? null;
       const remote = subtask.mode === "dump" ? null : await remoteRowsError(target, own.definition, there, signal);
       if (remote !== null) problems.push({ severity: "fail", short_error: remote.message });
@@ -163,7 +164,8 @@ export async function structureProblems(
       if (there === null && (isFresh || continues) && (dialect !== connection.flavor || version < commentVersion(connection.serverVersion)))
         problems.push(...creationProblems(own.definition, { dialect, version }, isFresh ? "fail" : "warn"));
       if (there === null && isFresh && isSkein) problems.push(...sqlServerProblems(own.definition));
-      if (there !== null && isFresh && !isBegun) problems.push(...indexProblems(own.definition, there, dialect));
+      const differs = asDifference(quoteTable(own.schema, own.table));
+      if (there !== null && isFresh && !isBegun) problems.push(...indexProblems(own.definition, there, dialect).map(differs));
       const columns = extracted.map(({ column }) => column);
       problems.push(
         ...tableProblems(
@@ -172,13 +174,13 @@ export async function structureProblems(
           target.isTiDB && !isSkein,
           isFresh && !subtask.mode.startsWith("load") ? "fail" : "warn",
         ),
-        ...risks.map(warning),
+        ...risks.map(found),
         ...targetProblems(own.definition, there, { schema, table }, columns).map((each) =>
-          isBegun && replicates ? unlessBehind(each) : each,
+          isBegun && replicates ? unlessBehind(each) : isFresh ? differs(each) : each,
         ),
       );
     }
-    if (subtask.mode !== "dump") problems.push(...keyOrderRisks(keys, migration).map(warning));
+    if (subtask.mode !== "dump") problems.push(...keyOrderRisks(keys, migration).map(found));
   }
   const fold = nameFolding(targetDefaults);
   const { sameTables, programs } = await writtenTableRisks(target, new Set(written.keys()), fold, signal);
@@ -196,5 +198,5 @@ export async function structureProblems(
   if (sources.some(({ subtask }) => subtask.mode !== "dump"))
     contents.push(...(await serverRisks(sources, target, { created, schemas, targetDefaults }, signal)));
   // First, since the report shows only the first warnings.
-  return [...contents.map(warning), ...problems];
+  return [...contents.map(found), ...problems];
 }

@@ -1,8 +1,10 @@
 /** Checks that span several keys of a task file, such as references to named blocks. They run in the documented order. */
+
 import { isDeepStrictEqual } from "node:util";
 import { parseExtraArguments } from "../copy/core/extra-args.ts";
 import { dmErrors } from "../errors.ts";
 import { createOnlineTables } from "../filter/core/online-ddl.ts";
+import { checkedAccept } from "../findings.ts";
 import { nameLengthMax } from "../target/core/meta-tables.ts";
 import { checkAllowList, checkEventFilter, checkExpression, checkRoute } from "./check-rules.ts";
 import { checkingItems, checkingItemsText } from "./checking-items.ts";
@@ -35,6 +37,7 @@ export function checkTaskFile(shape: TaskShape): void {
     for (const item of ignoreCheckingItems)
       if (!Object.hasOwn(checkingItems, item)) throw dmErrors.checkItemUnknown([item, checkingItemsText()]);
   });
+  at("accept", () => checkedAccept(shape.accept ?? []));
   at("is-sharding", () => {
     if (shape["is-sharding"] === false && shardMode !== "")
       throw new RangeError(`false conflicts with \`shard-mode: ${shardMode}\`: leave one of them out`);

@@ -28,6 +28,7 @@ const special: Readonly<Record<string, fc.Arbitrary<unknown>>> = {
   "shard-mode": fc.constantFrom("", "pessimistic"),
   "strict-optimistic-shard-mode": fc.constant(false),
   timezone: fc.constantFrom("", "+08:00", "Asia/Shanghai"),
+  accept: fc.constantFrom([], ["26113"], ["26107:shop.item", "26177"]),
   "ignore-checking-items": fc.constantFrom([], ["version"], ["dump_privilege", "all"]),
   "shadow-table-rules": fc.constantFrom([], ["^_(.+)_s$"]),
   "trash-table-rules": fc.constantFrom([], ["^_(.+)_t$"]),

@@ -74,6 +74,7 @@ export function subtaskToToml(subtask: SubtaskConfig, source?: SourceConfig): st
     ...subtaskKeys.write({
       ...subtask,
       ...own,
+      accept: subtask.accept,
       reverse: subtask.reverse,
       filters,
       throttle: subtask.throttle ?? null,

@@ -150,6 +150,8 @@ export interface SubtaskConfig {
   readonly shardMode: ShardMode;
   readonly strictOptimisticShardMode: boolean;
   readonly ignoreCheckingItems: readonly string[];
+  /** The blocking findings that are intended, by name. */
+  readonly accept?: string[] | undefined;
   readonly metaSchema: string;
   /** "" is the target's own; else an IANA name or `±hh:mm`. */
   readonly timezone: string;

@@ -74,6 +74,14 @@ export const commonKeys = {
     ...texts("ignore-checking-items", "prechecks to skip; `all` skips every one", api("ignore_checking_items")),
     read: (raw: readonly string[]) => raw.map((item) => itemNames.find((name) => name.toLowerCase() === item.toLowerCase()) ?? item),
   },
+  accept: {
+    ...maybe(
+      "accept",
+      Type.Array(Type.String()),
+      "blocking [findings](validation.md#findings) that are intended, as `CODE` or `CODE:db.table`",
+    ),
+    ...api("accept"),
+  },
   metaSchema: textOr("meta-schema", defaultMetaSchema, "database of the target for checkpoints", api("meta_schema", true)),
   timezone: text("timezone", "", "time zone of expressions, `where` and DDL, such as `+08:00` or `Asia/Shanghai`", api("timezone")),
   caseSensitive: flag("case-sensitive", false, "patterns are case-sensitive; the source can also turn this on"),
@@ -109,6 +117,7 @@ export const taskKeys = block({
   shardMode: commonKeys.shardMode,
   strictOptimisticShardMode: commonKeys.strictOptimisticShardMode,
   ignoreCheckingItems: commonKeys.ignoreCheckingItems,
+  accept: commonKeys.accept,
   metaSchema: commonKeys.metaSchema,
   enableHeartbeat: idle("enable-heartbeat", false),
   heartbeatUpdateInterval: idle("heartbeat-update-interval", 1),

@@ -22,6 +22,7 @@ export function taskParts(shape: TaskShape, readFile?: FileReader): TaskPart[] {
     shardMode: shardModeOf(shape),
     strictOptimisticShardMode: task.strictOptimisticShardMode,
     ignoreCheckingItems: task.ignoreCheckingItems,
+    accept: task.accept,
     metaSchema: task.metaSchema,
     timezone: task.timezone,
     throttle: task.throttle,

@@ -143,6 +143,7 @@ export function taskToShape(subtasks: readonly (TaskPart & Pick<SubtaskConfig, "
   }));
   const shape = taskKeys.write({
     ...first,
+    accept: first.accept,
     reverse: first.reverse,
     isSharding: undefined,
     throttle: first.throttle ?? null,

@@ -1,5 +1,7 @@
 /** The short status of all tasks, and the status in words. Pure. */
+
 import { handlingOf } from "../errors.ts";
+import { standingText } from "../findings.ts";
 import { startAgain } from "../next-step.ts";
 import type { QueryStatusListMessage, QueryStatusMessage, RelayStatusMessage, SubTaskStatusMessage } from "../wire/messages.ts";
 
@@ -41,7 +43,10 @@ export function statusSummary(status: QueryStatusListMessage): StatusSummary {
 
 function warningsNote(name: string, parts: readonly Part[]): { readonly warnings?: string } {
   const total = parts.reduce((sum, { subtask }) => sum + (subtask.warnings?.total ?? 0), 0);
-  return total === 0 ? {} : { warnings: `${total} about differences in the target. Please run \`query-status ${name}\` to see them.` };
+  const blocks = parts.some(({ subtask }) => (subtask.warnings?.blocking.length ?? 0) > 0) ? ", and the task is blocked" : "";
+  return total === 0
+    ? {}
+    : { warnings: `${total} about differences in the target${blocks}. Please run \`query-status ${name}\` to see them.` };
 }
 
 /** The first rule that matches decides. */
@@ -147,9 +152,9 @@ function validationLines(subtask: SubTaskStatusMessage): string[] {
   return count === 0 ? [] : [`    rows that validation found to differ: ${count}`, `    next: dmctl validation repair ${subtask.name}`];
 }
 
-function warningLines({ warnings = { total: 0, first: [] }, detail, stage }: SubTaskStatusMessage): string[] {
+function warningLines({ warnings = { total: 0, first: [], blocking: [] }, detail, stage }: SubTaskStatusMessage): string[] {
   const lines = warnings.first.flatMap(({ ErrCode, Message, Workaround }) => [
-    `    warning ${ErrCode}: ${Message}`,
+    `    warning ${ErrCode} (${standingText({ code: ErrCode, detail: Message }, warnings.blocking)}): ${Message}`,
     `    next: ${Workaround}`,
   ]);
   const [hidden, uncompared] = [warnings.total - warnings.first.length, detail?.uncomparedTables ?? 0];

@@ -19,11 +19,12 @@ import type { SubtaskConfig } from "../config/subtask-config.ts";
 import { endpointOf } from "../endpoint.ts";
 import { dmErrors } from "../errors.ts";
 import { selectionOf, type TableSelection } from "../filter/core/table-selection.ts";
+import { findingName } from "../findings.ts";
 import type { TaskSubtasks } from "../shard/key-collisions.ts";
 import { hasJsonTable } from "../sync/ddl/server-defaults.ts";
 import type { Landmark } from "../target/checkpoint-store.ts";
 import { guardOwnSource } from "../target/own-source.ts";
-import { listWarnings } from "../target/row-warning-store.ts";
+import { listWarnings, storeWarning } from "../target/row-warning-store.ts";
 import { openTarget, type Target } from "../target/target.ts";
 import { unreachableBlocker } from "../target/unreachable-blocker.ts";
 import type { Blocker, LoadStatus, Pace, TableProgress, Unit, UnitStatus } from "../unit.ts";
@@ -289,7 +290,12 @@ class CopyUnit implements Unit {
         await warnOfGoneTables(run, signal);
         if (storage === null) await doubtOverwrittenRows(run, signal);
         const found = storage === null ? [] : await fullTaskWarnings(run, { storage, present, timing }, await control.get(), signal);
-        this.#warnings = [...found, ...(await listWarnings(target, config, signal)).map(({ warning }) => warning)];
+        // The snapshot that showed these is gone when the task is resumed, and it would then finish over them.
+        const { lasting = [], others = [] } = Object.groupBy(found, (each) =>
+          dmErrors.copiedRowsDiffer.is(each) || dmErrors.notOfOneMoment.is(each) ? "lasting" : "others",
+        );
+        for (const warning of lasting) await storeWarning(run, findingName(warning), warning, signal);
+        this.#warnings = [...others, ...(await listWarnings(target, config, signal)).map(({ warning }) => warning)];
         return await saveWhole(run, this.#begin ?? end, end, this.#landmark);
       }
       if (round === roundsMax) {

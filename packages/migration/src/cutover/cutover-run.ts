@@ -1,8 +1,10 @@
 /** One operation of a cutover, which runs on the leader for as long as a client keeps asking about it. */
+
 import { type Timer, unlessAborted } from "@skein/base";
 import { serversOf } from "../compare/task-comparison.ts";
 import { backSuffix } from "../config/way-back-names.ts";
 import { asCodedError, dmErrors } from "../errors.ts";
+import { checkedAccept } from "../findings.ts";
 import { sourcesOfTask } from "../master/core/scheduler.ts";
 import { runningTask } from "../master/running-task.ts";
 import { type CutoverProgress, noProgress } from "./core/messages.ts";
@@ -91,6 +93,7 @@ export class CutoverRun {
   async #operate(operation: keyof typeof operations, record: RecordStore, signal: AbortSignal): Promise<void> {
     const { master, questions, leader, request } = this.#start;
     const progress = this.#progress;
+    checkedAccept(request.accept);
     const found = record.value;
     const back = operation === "abort" ? (found?.back ?? false) : request.back;
     if (found === null ? back : found.phase !== "done" && found.back !== back)
@@ -105,6 +108,7 @@ export class CutoverRun {
       if (progress.lines.length < linesMax) progress.lines.push(line);
       this.#changed.resolve();
     };
+    const note = (text: string) => say(`Warning ${dmErrors.note.code} (note): ${text}`);
     const count = (rows: () => number) => {
       this.#rows = rows;
     };
@@ -113,6 +117,6 @@ export class CutoverRun {
       this.#changed.resolve();
       return unlessAborted(this.#asked.promise, signal);
     };
-    await operations[operation]({ ...this.#start, record, task, servers, progress, say, count, attended }, signal);
+    await operations[operation]({ ...this.#start, record, task, servers, progress, say, note, count, attended }, signal);
   }
 }

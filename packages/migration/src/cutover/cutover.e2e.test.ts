@@ -10,6 +10,9 @@ beforeAll(async () => {
 }, 120_000);
 afterAll(() => migration[Symbol.asyncDispose]());
 
+/** The worker's own comparison may come first, and the cutover would then refuse before it compares. */
+const foundMeanwhile = "--accept 36174,36188";
+
 test("validation reports damaged rows with both versions, and a repair resolves them", async () => {
   const { source, target, dmctl, shows, repair, untilEqual } = migration;
   await target.sql("CREATE TRIGGER store.harm BEFORE UPDATE ON store.item FOR EACH ROW SET NEW.name = REPLACE(NEW.name, 'a', 'A')");
@@ -42,7 +45,7 @@ test("a warning about rows outlasts a pause, until a repair leaves all tables eq
     await shows("query-status t", `\`${name}\` already had rows`);
     await dmctl("pause-task t");
     await dmctl("resume-task t");
-    await shows("query-status t", '"synced": true');
+    await shows("query-status t --why", `(blocking, 36156:store.${name})`);
     // The automatic comparison finds the row too, and a warning that comes during a repair stays.
     await shows("query-status t", `rows of \`store\`.\`${name}\` differ`);
     await expect.poll(() => dmctl("query-status t --why"), { timeout: 60_000 }).not.toContain("not compared yet");
@@ -50,14 +53,15 @@ test("a warning about rows outlasts a pause, until a repair leaves all tables eq
   await createOverRow("one");
   expect(await dmctl("validation repair t")).not.toContain("Cleared");
   expect(await dmctl("validation repair t --all-rows")).not.toContain("Cleared");
-  expect(await status()).toContain("36156");
-  expect(await dmctl("cutover t --dry-run")).toMatch(/Warning 36156 of source .*`one` already had rows/);
+  expect(await status()).toMatch(/"synced": false.*36156/s);
+  expect(await dmctl("cutover t --dry-run")).toMatch(/Warning 36156 \(blocking, 36156:store.one\).*`one` already had rows.*code=26175/s);
   expect(await repair(" --all-rows")).toContain("Cleared warning 36156: `store`.`one`");
   await createOverRow("two");
   expect(await dmctl("validation clear-warnings t")).toMatch(
     /^Cleared warning 36156: `store`.`two`.*\nCleared warning 36174: rows of `store`.`two`.*\nexit 0$/,
   );
   await expect.poll(status, { timeout: 60_000 }).not.toContain("36156");
+  await shows("query-status t", '"synced": true');
   await source.sql("DROP TABLE shop.one, shop.two");
   await expect.poll(() => target.sql("SHOW TABLES FROM store"), { timeout: 60_000 }).toHaveLength(3);
 });
@@ -72,16 +76,17 @@ test("a default that was just set on the new side is listed, and only once", asy
   await shows("query-status t", "26107");
   expect(await listed()).toHaveLength(1);
   await target.sql("ALTER TABLE store.tag ALTER name DROP DEFAULT");
+  expect(await dmctl("cutover t --dry-run"), "although the status may still show it").toContain("Verdict: ready");
   await expect.poll(() => dmctl("query-status t"), { timeout: 60_000 }).not.toContain("26107");
 });
 
 test("a difference that no log shows stops the cutover", async () => {
   const { target, dmctl, repair, readOnly } = migration;
   await target.sql("SET sql_log_bin = 0; UPDATE store.tag SET name = 'É'; SET sql_log_bin = 1");
-  expect(await dmctl("cutover t", "true")).toMatch(/name="é".*missing in the target.*Verdict: different.*exit 1/s);
+  expect(await dmctl(`cutover t ${foundMeanwhile}`, "true")).toMatch(/name="é".*missing in the target.*Verdict: different.*exit 1/s);
   expect(await readOnly()).toEqual([false, false]);
   expect(await repair(" --all-rows")).toContain("Wrote 2 rows");
-  expect(await dmctl("cutover t --dry-run")).toContain("Verdict: ready");
+  await migration.shows("cutover t --dry-run", "Verdict: ready");
 });
 
 test.each([
@@ -90,7 +95,7 @@ test.each([
   ["a statement", "TRUNCATE store.log", "`log`", 3],
 ])("damage after the full comparison is found: %s", async (_kind, sql, table, rows) => {
   const { source, target, dmctl, repair, shows } = migration;
-  const cutover = dmctl("cutover t --wait-read-only --reverse=false");
+  const cutover = dmctl(`cutover t --wait-read-only --reverse=false ${foundMeanwhile}`);
   await shows("cutover t --status", "Waiting for you");
   await target.sql(sql);
   await source.sql("SET GLOBAL read_only = ON");
@@ -99,14 +104,14 @@ test.each([
   expect(await repair(" --all-rows")).toContain(`Wrote ${rows} rows`);
 });
 
-test("a definition that changes after the full comparison is listed", async () => {
+test("a definition that changes after the full comparison undoes the cutover", async () => {
   const { source, target, dmctl, shows } = migration;
+  await shows("query-status t", '"synced": true');
   const cutover = dmctl("cutover t --wait-read-only --reverse=false", "false");
   await shows("cutover t --status", "Waiting for you");
   await target.sql("CREATE INDEX late ON store.item (stock)");
   await source.sql("SET GLOBAL read_only = ON");
-  expect(await cutover).toMatch(/Warning 26107 .*index late/);
-  expect(await dmctl("cutover t --abort")).toContain("Verdict: aborted");
+  expect(await cutover).toMatch(/Warning 26107 .*index late.*has not been switched.*code=26175/s);
   await source.sql("SET GLOBAL read_only = OFF");
   await target.sql("DROP INDEX late ON store.item");
 });
@@ -115,7 +120,7 @@ test("a rehearsal names the prepared XA transactions that would fail the cutover
   const { source, dmctl } = migration;
   await source.sql("XA START 'x'; INSERT shop.log VALUES (9, 'xa'); XA END 'x'; XA PREPARE 'x'");
   try {
-    expect(await dmctl("cutover t --dry-run")).toMatch(/Warning: source \S+ has 1 prepared XA transactions/);
+    expect(await dmctl("cutover t --dry-run")).toMatch(/Warning 26172 \(note\): source \S+ has 1 prepared XA transactions/);
   } finally {
     await source.sql("XA ROLLBACK 'x'");
   }
@@ -158,9 +163,12 @@ test("over and back, neither direction repeats the other's changes", async () =>
   await source.sql("CREATE EVENT shop.daily ON SCHEDULE EVERY 1 DAY DO DO 0; CREATE VIEW shop.stocks AS SELECT id FROM shop.item");
   await source.sql("CREATE DATABASE kept; CREATE TABLE kept.audit (item INT, FOREIGN KEY (item) REFERENCES shop.item (id))");
   expect(await dmctl("cutover t --dry-run")).toMatch(/disable these events on the old side.*: daily.*\n.*foreign keys: `kept`.`audit`/);
+  await target.sql("CREATE EVENT store.daily ON SCHEDULE EVERY 1 DAY DISABLE DO DO 0");
   await source.sql("DROP TABLE kept.audit; CREATE TABLE kept.spare (id INT PRIMARY KEY)");
   await source.sql("ALTER TABLE shop.item ALTER weight SET DEFAULT 16777215; BEGIN; INSERT INTO shop.item (id) VALUES (70); ROLLBACK");
-  expect(await dmctl("cutover t", `test "$PPID $CUTOVER_PORT" = "${process.pid} ${target.port}"`)).toContain("Verdict: equal");
+  expect(await dmctl("cutover t --accept 26177:shop.stocks", `test "$PPID $CUTOVER_PORT" = "${process.pid} ${target.port}"`)).toContain(
+    "Verdict: equal",
+  );
   await target.sql("CREATE TABLE store.stocks (id INT); DROP TABLE store.stocks"); // as a dump restores a view
   await target.sql("INSERT INTO store.item (name) VALUES ('n')");
   expect(await target.sql("SELECT id, weight + 0e0 weight FROM store.item WHERE id > 69")).toEqual([{ id: "71", weight: "16777215" }]);
@@ -177,7 +185,7 @@ test("over and back, neither direction repeats the other's changes", async () =>
   expect(await dmctl("cutover t --back", "true")).toMatch(new RegExp(`New side: ${source.host}:${source.port}.*Verdict: equal`, "s"));
   expect(await dmctl("query-status t-back --why")).toMatch(/this direction rests\n.*`dmctl cutover t`/);
   expect(await readOnly()).toEqual([false, true]);
-  await source.sql("INSERT INTO shop.log VALUES (3, 'old'); UPDATE shop.item SET size = 9");
+  await source.sql("DROP VIEW shop.stocks; INSERT INTO shop.log VALUES (3, 'old'); UPDATE shop.item SET size = 9");
   await untilEqual();
   expect(await source.sql("SELECT n FROM shop.log WHERE n > 1 ORDER BY n")).toEqual([{ n: "2" }, { n: "3" }]);
 });
@@ -196,7 +204,8 @@ test("a task that was cut back copies the tables that a restart adds", async () 
   const { source, target, dmctl, shows, startTask } = migration;
   await source.sql("CREATE DATABASE hr; CREATE TABLE hr.desk (id INT PRIMARY KEY); INSERT hr.desk VALUES (1)");
   await dmctl("stop-task t");
-  expect(await startTask((text) => text.replace("[shop]", "[shop, hr]"))).toMatchObject({ result: true });
+  // The return has left no record of the first copy.
+  expect(await startTask((text) => text.replace("[shop]", "[shop, hr]"), { accept: ["26119"] })).toMatchObject({ result: true });
   await shows("query-status t", '"synced": true');
   expect(await target.sql("SELECT id FROM hr.desk")).toEqual([{ id: "1" }]);
 });
@@ -208,7 +217,9 @@ test("an abort names the task that has been cut over from the same source meanwh
   await shows("query-status v", '"synced": true');
   expect(await dmctl("cutover t", "false")).toContain("the hook failed");
   expect(await dmctl("cutover v --reverse=false", "true")).toContain("Verdict: equal");
-  expect(await dmctl("cutover t --abort")).toMatch(/Source s is writable again.\nWarning: source s is also the old side of task v\./);
+  expect(await dmctl("cutover t --abort")).toMatch(
+    /Source s is writable again.\nWarning 26172 \(note\): source s is also the old side of task v\./,
+  );
   await dmctl("stop-task v");
 });
 
@@ -227,7 +238,7 @@ test("another task's cutover names a way back for the same database, a source th
     text.replace("name: t,", "name: u,").replace("[shop]", "[crm]").replace("pattern: shop", "pattern: crm");
   await dmctl("pause-task t-back");
   await source.sql("INSERT INTO crm.lead VALUES (1)");
-  expect(await startTask(secondTask)).toMatchObject({ result: true });
+  expect(await startTask(secondTask, { accept: ["26170"] })).toMatchObject({ result: true });
   await shows("query-status u", '"synced": true');
   await target.sql(
     "INSERT dm_meta.u_syncer_checkpoint (id, cp_schema, cp_table, table_info, is_global) VALUES ('gone', '', '', 'null', 1)",
@@ -236,13 +247,13 @@ test("another task's cutover names a way back for the same database, a source th
     "CREATE TEMPORARY TABLE dm_meta.half SELECT * FROM dm_meta.u_copy_table; UPDATE dm_meta.half SET id = 'half'; INSERT dm_meta.u_copy_table SELECT * FROM dm_meta.half",
   );
   expect(await dmctl("cutover u --dry-run")).toMatch(
-    /source gone has left the task.*source half has left.*create no tables in store while task t-back runs/s,
+    /source gone has left the task.*source half has left.*create no tables in store while task t-back runs.*code=26175/s,
   );
-  expect(await dmctl("cutover u --reverse=false", "true")).toContain("Verdict: equal");
+  expect(await dmctl("cutover u --reverse=false --accept 26174", "true")).toContain("Verdict: equal");
   expect(await dmctl("cutover u --reverse", "true")).toContain("--reverse is ignored");
 });
 
-test("after its way back has run, a task is not started by an import, and gets a warning if it is by hand", async () => {
+test("after its way back has run, a task is not started by an import, and by hand only if that is accepted", async () => {
   const { dmctl, shows, startTask } = migration;
   await using folder = await mkdtempDisposable(`${tmpdir()}/skein-export-`);
   await dmctl(`config export -p ${folder.path}`);
@@ -253,6 +264,7 @@ test("after its way back has run, a task is not started by an import, and gets a
   await writeFile(file, unchecked);
   for (const task of ["t", "t-back"]) await dmctl(`stop-task ${task}`);
   expect(await dmctl(`config import -p ${folder.path}`)).toContain("not started: a cutover");
-  expect(await startTask((text) => text)).toMatchObject({ result: true, checkResult: expect.stringContaining("[code=36194:") });
+  expect(await startTask((text) => text)).toMatchObject({ result: false, checkResult: expect.stringContaining("[code=36194:") });
+  expect(await startTask((text) => text, { accept: ["36194", "26119"] })).toMatchObject({ result: true });
   await shows("query-status t", "36194");
 });

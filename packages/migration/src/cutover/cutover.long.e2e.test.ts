@@ -77,11 +77,15 @@ test("a dry run names all that a limited account lacks for the way back, and tho
   await grant("SELECT, REPLICATION SLAVE, BINLOG MONITOR ON *.*");
   expect(await readSourceAs("reader")).toMatchObject({ result: true });
   const refused = await dmctl("cutover t --dry-run --wait-read-only");
-  expect(refused).toContain("the account of source s may not see all triggers, events.");
+  expect(refused).toContain("(blocking, 26177:shop): the new side may lack triggers, events of `shop`.*");
   expect(refused).toMatch(
     /43106.*INSERT, UPDATE and DELETE on `shop`.*READ_ONLY ADMIN on \*\.\* and CREATE, DELETE, DROP, INSERT, UPDATE on `dm_meta`/,
   );
-  for (const what of ["INSERT, UPDATE, DELETE ON shop.*", "READ_ONLY ADMIN ON *.*", "CREATE, DELETE, DROP, INSERT, UPDATE ON dm_meta.*"])
+  for (const what of [
+    "INSERT, UPDATE, DELETE, TRIGGER, EVENT ON shop.*",
+    "READ_ONLY ADMIN ON *.*",
+    "CREATE, DELETE, DROP, INSERT, UPDATE ON dm_meta.*",
+  ])
     await grant(what);
   expect(await dmctl("cutover t", "true")).toMatch(/a schema change would pause the way back.*Verdict: equal/s);
   await target.sql("INSERT INTO store.log VALUES (2, 'new'); UPDATE store.item SET stock = 5; DELETE FROM store.tag");

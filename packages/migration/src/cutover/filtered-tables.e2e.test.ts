@@ -14,7 +14,7 @@ test("an abort names them if the new side has no binlog to show their writes", a
   const { dmctl, updateTask } = migration;
   expect(await updateTask(withFilter)).toMatchObject({ result: true });
   expect(await dmctl("cutover t --allow-skipped --reverse=false", "false")).toContain("the hook failed");
-  expect(await dmctl("cutover t --abort")).toMatch(/Warning: .* has written `store`.`log` there.*Verdict: aborted/s);
+  expect(await dmctl("cutover t --abort")).toMatch(/\(note\): .* has written `store`.`log` there.*Verdict: aborted/s);
 });
 
 test("the way back needs their columns on the old side, and leaves the rows there that the filter left out", async () => {
@@ -57,7 +57,7 @@ test("rows that an ignored TRUNCATE has kept survive a repair, and pass a cutove
   await source.sql("TRUNCATE shop.log");
   expect(await dmctl("cutover t --dry-run --allow-skipped")).toMatch(/`log` has extra rows.*add --allow-extra.*code=43104/s);
   expect(await dmctl("validation repair t --all-rows")).toMatch(/`log` has extra rows.*--delete-extra.\nNo rows to repair/);
-  expect(await dmctl("cutover t --dry-run --allow-extra")).toMatch(/Warning: `store`.`log` has extra rows.*Verdict: ready/s);
+  expect(await dmctl("cutover t --dry-run --allow-extra")).toMatch(/\(note\): `store`.`log` has extra rows.*Verdict: ready/s);
   expect(await target.sql("SELECT * FROM store.log")).toEqual(rows);
   expect(await repair(" --all-rows --delete-extra")).toContain("Wrote");
   expect(await dmctl("cutover t --dry-run")).toContain("Verdict: ready");

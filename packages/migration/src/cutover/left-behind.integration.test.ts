@@ -5,7 +5,7 @@ import { createServers } from "../compare/servers.ts";
 import { prepare } from "../sync/testing/history.ts";
 import { mariadb, other, useLeanServers } from "../sync/testing/lean-servers.ts";
 import { never, world } from "../sync/testing/running-unit.ts";
-import { describeLeftBehind } from "./left-behind.ts";
+import { unselectedTables } from "./left-behind.ts";
 
 useLeanServers("mariadb", "other");
 
@@ -15,7 +15,5 @@ test("a table created during a cutover is left behind only if the task's filter 
   await using servers = createServers(world, [usual.from], usual.to, 1);
   const pairings = await readCatalog({ servers, scopes: [scopeOfSchemas(["d"])], keysOnly: false }, new Map(), never);
   await mariadb.sql("CREATE TABLE d.ignored (a INT); CREATE TABLE d.late (a INT)");
-  expect(await describeLeftBehind(servers, [{ ...usual, blockAllowList }], pairings, [], never)).toEqual([
-    "Warning: the task neither replicates nor compares these tables: `d`.`ignored`.",
-  ]);
+  expect(await unselectedTables(servers, [{ ...usual, blockAllowList }], pairings, never)).toBe("`d`.`ignored`");
 });

@@ -1,10 +1,12 @@
-/** Warns about views, triggers, routines and events, which a task does not migrate, and about tables that it leaves out. */
+/** Finds the views, triggers, routines and events, which a task does not migrate, and the tables that it leaves out. */
 
-import { anyCase } from "@skein/mysql";
+import type { CodedError } from "@skein/base";
+import { anyCase, quoteIdentifier } from "@skein/mysql";
 import { listTables, type Pairing, type TablePlace } from "../compare/catalog.ts";
 import { nameOf } from "../compare/core/compared-table.ts";
 import type { Server, Servers } from "../compare/servers.ts";
 import type { SubtaskConfig } from "../config/subtask-config.ts";
+import { dmErrors } from "../errors.ts";
 import { selectionOf } from "../filter/core/table-selection.ts";
 import type { PlaceName } from "../sync/ddl/core/written-statement.ts";
 import { textOf } from "../target/core/meta-tables.ts";
@@ -13,50 +15,61 @@ import { hiddenKinds } from "./core/privileges.ts";
 import type { OldAccount } from "./old-accounts.ts";
 
 const kinds = [
-  ["views", "SELECT TABLE_SCHEMA, TABLE_NAME FROM information_schema.TABLES WHERE TABLE_TYPE = 'VIEW'"],
-  ["triggers", "SELECT TRIGGER_SCHEMA, TRIGGER_NAME FROM information_schema.TRIGGERS"],
-  ["routines", "SELECT ROUTINE_SCHEMA, ROUTINE_NAME, ROUTINE_TYPE FROM information_schema.ROUTINES"],
-  ["events", "SELECT EVENT_SCHEMA, EVENT_NAME FROM information_schema.EVENTS"],
+  ["view", "SELECT TABLE_SCHEMA, TABLE_NAME, '', TABLE_NAME FROM information_schema.TABLES WHERE TABLE_TYPE = 'VIEW'"],
+  ["trigger", "SELECT TRIGGER_SCHEMA, TRIGGER_NAME, '', EVENT_OBJECT_TABLE FROM information_schema.TRIGGERS"],
+  ["routine", "SELECT ROUTINE_SCHEMA, ROUTINE_NAME, ROUTINE_TYPE FROM information_schema.ROUTINES"],
+  ["event", "SELECT EVENT_SCHEMA, EVENT_NAME FROM information_schema.EVENTS"],
 ] as const;
 
 interface Named extends PlaceName {
   /** Empty unless it is a routine. */
   readonly type: string;
+  /** The name by which the block-allow list selects a view or a trigger. Empty for the others, which go with their database. */
+  readonly table: string;
 }
 
 const shownMax = 10;
 const shown = (names: readonly string[]) => names.slice(0, shownMax).join(", ") + (names.length > shownMax ? ", …" : "");
 
-export async function describeLeftBehind(
+/** One finding for each that the new side lacks. */
+export async function missingObjects(servers: Servers, subtasks: readonly SubtaskConfig[], signal: AbortSignal): Promise<CodedError[]> {
+  // The new side may list its names in lower case. A function and a procedure may share a name.
+  const fold = (named: Named) => `${named.type} ${anyCase(nameOf(named))}`;
+  const missing = new Set<string>();
+  for (const [kind, sql] of kinds) {
+    const there = new Set((await listNames(servers.target, sql, signal)).map(fold));
+    for (const [at, subtask] of subtasks.entries()) {
+      const { filter, router } = selectionOf(subtask);
+      for (const { schema, name, type, table } of await listNames(servers.at(at), sql, signal)) {
+        const isWanted = table === "" ? filter.schemaAllowed(schema) : filter.tableAllowed(schema, table);
+        if (isWanted && !router.schemasOf(schema).some((to) => there.has(fold({ schema: to, name, type, table }))))
+          missing.add(`lacks the ${kind} ${nameOf({ schema, name })}`);
+      }
+    }
+  }
+  return [...missing].map((problem) => dmErrors.objectMissing([problem]));
+}
+
+export function hiddenObjects(account: OldAccount): CodedError[] {
+  const workaround = "Please grant it TRIGGER, EVENT and EXECUTE on that database, or check them yourself.";
+  return account.schemas.flatMap((schema) => {
+    const hidden = hiddenKinds(account, [schema]).join(", ");
+    const problem = `may lack ${hidden} of ${quoteIdentifier(schema)}.*, which the account of source ${account.sourceId} cannot see`;
+    return hidden === "" ? [] : dmErrors.objectMissing([problem]).with({ workaround });
+  });
+}
+
+/** A list for a message; empty if there are none. These are next to the compared tables, and the task's own list leaves them out. */
+export async function unselectedTables(
   servers: Servers,
   subtasks: readonly SubtaskConfig[],
   pairings: readonly Pairing[],
-  accounts: readonly OldAccount[],
   signal: AbortSignal,
-): Promise<string[]> {
+): Promise<string> {
   const tables = pairings.flatMap(({ sources }) => sources);
-  // The new side may list its names in lower case. A function and a procedure may share a name.
-  const fold = (named: Named) => `${named.type} ${anyCase(nameOf(named))}`;
-  const lines: string[] = [];
-  for (const [kind, sql] of kinds) {
-    const there = new Set((await listNames(servers.target, sql, signal)).map(fold));
-    const missing = new Set<string>();
-    for (const [at, subtask] of subtasks.entries()) {
-      const { filter, router } = selectionOf(subtask);
-      for (const { schema, name, type } of await listNames(servers.at(at), sql, signal))
-        if (filter.schemaAllowed(schema) && !router.schemasOf(schema).some((to) => there.has(fold({ schema: to, name, type }))))
-          missing.add(nameOf({ schema, name }));
-    }
-    if (missing.size > 0) lines.push(`Warning: the new side lacks these ${kind}: ${shown([...missing].toSorted())}.`);
-  }
   const others: string[] = [];
   for (const [at, subtask] of subtasks.entries()) others.push(...(await tablesLeftOut(tables, subtask, servers.at(at), signal)));
-  if (others.length > 0) lines.push(`Warning: the task neither replicates nor compares these tables: ${shown(others)}.`);
-  for (const account of accounts) {
-    const hidden = hiddenKinds(account, account.schemas).join(", ");
-    if (hidden !== "") lines.push(`Warning: the account of source ${account.sourceId} may not see all ${hidden}. Check them yourself.`);
-  }
-  return lines;
+  return shown(others);
 }
 
 /** A list for a message; empty if there are none. */
@@ -76,7 +89,12 @@ export async function outsideChildren({ pool }: Server, pairings: readonly Pairi
 
 async function listNames({ pool }: Server, sql: string, signal: AbortSignal): Promise<Named[]> {
   const { rows } = await pool.query(sql, signal);
-  return rows.map(([schema, name, type]) => ({ schema: textOf(schema ?? ""), name: textOf(name ?? ""), type: type ?? "" }));
+  return rows.map(([schema, name, type, table]) => ({
+    schema: textOf(schema ?? ""),
+    name: textOf(name ?? ""),
+    type: type ?? "",
+    table: textOf(table ?? ""),
+  }));
 }
 
 /** Those next to the compared `tables`. The filter decides, since a table may have been created since they were listed. */

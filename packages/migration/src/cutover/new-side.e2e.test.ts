@@ -19,15 +19,17 @@ test("a view is looked for in its own database, also if that has no tables, and 
   });
   await shows("query-status b", '"synced": true');
   const report = await dmctl("cutover b --dry-run --reverse=false");
-  expect(report).toContain("the new side lacks these views: `report`.`top`.");
-  expect(report).toContain("the new side lacks these routines: `blog`.`p`.");
+  expect(report).toContain("(blocking, 26177:report.top): the new side lacks the view");
+  expect(report).toContain("(blocking, 26177:blog.p): the new side lacks the routine");
   await dmctl("stop-task b");
 });
 
 test("a way back is warned of another task that still replicates its database", async () => {
   const { dmctl, startTask } = migration;
   const others = "[shop], ignore-tables: [{db-name: shop, tbl-name: '~^(item|tag|log)'}]";
-  expect(await startTask((text) => text.replace("name: t,", "name: rest,").replace("[shop]", others))).toMatchObject({ result: true });
+  expect(await startTask((text) => text.replace("name: t,", "name: rest, accept: [26170],").replace("[shop]", others))).toMatchObject({
+    result: true,
+  });
   expect(await dmctl("cutover t --dry-run")).toContain("create no tables in shop while task rest runs too");
   await dmctl("stop-task rest");
   expect(await dmctl("cutover t --dry-run")).not.toContain("create no tables");
@@ -37,7 +39,7 @@ test("both directions read the rows of tables that the hook has written and then
   await using own = await startMigration();
   const { source, target, dmctl, untilEqual } = own;
   const hook = async (line: string, run: () => Promise<unknown>) => {
-    expect(await dmctl(line, "false")).toContain("the hook failed");
+    expect(await dmctl(`${line} --accept 26107`, "false")).toContain("the hook failed");
     await run();
     expect(await dmctl(line, "true")).toContain("Verdict: equal");
     await untilEqual();

@@ -38,13 +38,13 @@ export async function beginProof(run: RunContext, signal: AbortSignal): Promise<
   run.count(() => live.rowsCompared);
   checkCoverage(run, live);
   for (const { id, isSkipped, reason, table } of live.pairings) {
-    if (isSkipped) say(`Warning: ${id} is not compared: ${reason}.`);
-    if (table !== null && table.targetOnly.length > 0) say(`Warning: only the new side has ${table.targetOnly.join(", ")} in ${id}.`);
+    if (isSkipped) run.note(`${id} is not compared: ${reason}.`);
+    if (table !== null && table.targetOnly.length > 0) run.note(`only the new side has ${table.targetOnly.join(", ")} in ${id}.`);
   }
   const names = [...task.subtasks.map(({ sourceId }) => `source ${sourceId}`), "the new side"];
   const blindness = gaps.flatMap((gap, at) => (gap === null ? [] : [`${names[at]} ${gap}`])).join("; ");
   const isBlind = blindness !== "";
-  if (isBlind && request.compare === "changes") say(`Warning: direct writes may go unnoticed: ${blindness}.`);
+  if (isBlind && request.compare === "changes") run.note(`direct writes may go unnoticed: ${blindness}.`);
   if (isBlind && request.compare === "") say(`All rows are compared again once writes have stopped: ${blindness}.`);
   return {
     live,
@@ -83,10 +83,10 @@ export async function completeProof(run: RunContext, proof: Proof, signal: Abort
   return `${comparedCount(live)} tables are equal (${again})${skipped === 0 ? "" : `; ${skipped} were not compared`}.`;
 }
 
-async function catchUp({ task, servers, request, say }: RunContext, { live, kept }: Proof, signal: AbortSignal): Promise<void> {
+async function catchUp({ task, servers, request, say, note }: RunContext, { live, kept }: Proof, signal: AbortSignal): Promise<void> {
   const accepted = request.allowExtra ? kept : () => null;
   const ends = () => caughtUpWithSequences(servers, live.pairings, () => drain(task, servers, signal), signal);
-  for (const { text } of await settleWithoutExtraRows(live, ends, accepted, signal)) say(`Warning: ${text}. They are accepted.`);
+  for (const { text } of await settleWithoutExtraRows(live, ends, accepted, signal)) note(`${text}. They are accepted.`);
   const differences = describeDifferences(live);
   for (const line of differences) say(line);
   for (const { text } of request.allowExtra ? [] : extraRows(live, kept)) say(`${text}. If they are to stay, add --allow-extra.`);

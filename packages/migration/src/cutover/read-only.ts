@@ -13,9 +13,22 @@ export async function isReadOnly({ pool }: Server, signal: AbortSignal): Promise
 }
 
 /** `unchanged` only tests the privilege. */
-export async function setReadOnly({ pool }: Server, name: string, value: "ON" | "OFF" | "unchanged", signal: AbortSignal): Promise<void> {
+export function setReadOnly(server: Server, name: string, value: "ON" | "OFF" | "unchanged", signal: AbortSignal): Promise<void> {
+  return assign(server, name, `SET GLOBAL read_only = ${value === "unchanged" ? "@@GLOBAL.read_only" : value}`, signal);
+}
+
+/** Null if the server has no such variable, like MariaDB. */
+export async function superReadOnly({ pool }: Server, signal: AbortSignal): Promise<string | null> {
+  return (await pool.query("SHOW GLOBAL VARIABLES LIKE 'super_read_only'", signal)).rows[0]?.[1] ?? null;
+}
+
+/** Stops administrators too, where the server can. `read_only = OFF` ends it. */
+export async function setSuperReadOnly(server: Server, name: string, signal: AbortSignal): Promise<void> {
+  if ((await superReadOnly(server, signal)) === "OFF") await assign(server, name, "SET GLOBAL super_read_only = ON", signal);
+}
+
+async function assign({ pool }: Server, name: string, assignment: string, signal: AbortSignal): Promise<void> {
   using lease = await pool.acquire(signal);
-  const assignment = `SET GLOBAL read_only = ${value === "unchanged" ? "@@GLOBAL.read_only" : value}`;
   try {
     // Not aborted: the server could still carry it out, after the undo.
     await lease.connection.executeAll(

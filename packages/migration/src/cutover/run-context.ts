@@ -18,6 +18,8 @@ export interface RunContext {
   readonly servers: Servers;
   readonly progress: CutoverProgress;
   readonly say: (line: string) => void;
+  /** Says a finding that does not stop the cutover. */
+  readonly note: (text: string) => void;
   /** Shows this count as `rowsCompared`. */
   readonly count: (rows: () => number) => void;
   /** Resolves when the client asks again, which shows that it is alive. */

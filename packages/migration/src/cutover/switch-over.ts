@@ -10,15 +10,14 @@ import { dropCachedNumbers } from "../compare/carry-sequences.ts";
 import { logEnd } from "../compare/change-log.ts";
 import type { DbConfig } from "../config/subtask-config.ts";
 import { dmErrors } from "../errors.ts";
-import { describeLeftBehind } from "./left-behind.ts";
+import { refuseBlocking } from "../findings.ts";
+import { sayAllFindings, sayChangingFindings, sayFindings } from "./findings.ts";
 import { type OldAccount, readOldAccounts } from "./old-accounts.ts";
-import { warnOfStoppedSources } from "./other-tasks.ts";
 import { beginProof, compareOnline, completeProof, type Proof } from "./proof.ts";
 import { raiseCounters } from "./raise-counters.ts";
-import { countPrepared, isReadOnly, roleOf, setReadOnly } from "./read-only.ts";
+import { countPrepared, isReadOnly, roleOf, setReadOnly, setSuperReadOnly, superReadOnly } from "./read-only.ts";
 import { type CutoverRecord, describeRecord } from "./record.ts";
 import type { RunContext } from "./run-context.ts";
-import { sayWarnings } from "./say-warnings.ts";
 import { isOldSideWritable, staysOnOldSide, undo } from "./undo.ts";
 import { addBackSource, checkWayBack, prepareWayBack, removeUnusedBackSource } from "./way-back.ts";
 
@@ -52,10 +51,10 @@ export async function switchOver(run: RunContext, signal: AbortSignal): Promise<
     throw dmErrors.cutoverState([request.task, "is waiting for its hook: pass --hook again, or `--hook true` if it has done its work"]);
   else say(found.phase === "done" ? `Task ${request.task} ${describeRecord(found)}.` : "Continuing an interrupted cutover.");
   if (record.value === found && request.reverse === "true" && found?.wayBack === null)
-    say("Warning: --reverse is ignored. A way back can begin only at the switch, which was made without it.");
+    run.note("--reverse is ignored. A way back can begin only at the switch, which was made without it.");
   // The old side of a finished cutover may be gone.
   if (record.value === found && (await isOldSideWritable(run, signal).catch(() => false)))
-    say("Warning: the old side is writable again. What is written there does not reach the new side.");
+    run.note("the old side is writable again. What is written there does not reach the new side.");
   if (record.value?.phase === "hook" && record.value.unfreezesTarget) {
     await setReadOnly(run.servers.target, "of the new side", "OFF", signal);
     say("The new side is writable again.");
@@ -77,21 +76,21 @@ async function check(run: RunContext, signal: AbortSignal): Promise<{ readonly p
     const advice = "stop the writes on its primary and let it catch up";
     if (role === "receiving" && !request.waitReadOnly)
       throw dmErrors.cutoverState([request.task, `reads from ${sourceId}, which is a replica: ${advice}, then add --wait-read-only`]);
-    if (role !== "primary") say(`Warning: source ${sourceId} is or was a replica. What it has not received is lost, so first ${advice}.`);
+    if (role !== "primary") run.note(`source ${sourceId} is or was a replica. What it has not received is lost, so first ${advice}.`);
     const prepared = (await countPrepared(servers.at(at), signal)) ?? 0;
-    if (prepared > 0) say(`Warning: source ${sourceId} has ${prepared} prepared XA transactions. The cutover fails unless they end first.`);
+    if (prepared > 0) run.note(`source ${sourceId} has ${prepared} prepared XA transactions. The cutover fails unless they end first.`);
     if (!request.waitReadOnly && !(await isReadOnly(servers.at(at), signal)))
       await setReadOnly(servers.at(at), sourceId, "unchanged", signal);
   }
   if (await isReadOnly(servers.target, signal)) {
     if (unfreezes(run)) await setReadOnly(servers.target, "of the new side", "unchanged", signal);
-    else say("Warning: the new side is read-only. Your hook must make it writable.");
+    else run.note("the new side is read-only. Your hook must make it writable.");
   }
-  await sayWarnings(run, pairings, signal);
-  await warnOfStoppedSources(run, signal);
   const accounts = await readOldAccounts(task, pairings, signal);
-  for (const line of await describeLeftBehind(servers, task.subtasks, pairings, accounts, signal)) say(line);
-  return { proof, hasWayBack: await checkWayBack(run, pairings, accounts[0] as OldAccount, signal) };
+  const blocking = await sayAllFindings(run, pairings, accounts, signal);
+  const hasWayBack = await checkWayBack(run, pairings, accounts[0] as OldAccount, signal);
+  refuseBlocking(blocking);
+  return { proof, hasWayBack };
 }
 
 /** Only what an earlier cutover made read-only is made writable. */
@@ -117,15 +116,15 @@ async function stopWrites(run: RunContext, proof: Proof, hasWayBack: boolean, si
   const { faults } = run.master.world;
   const { live } = proof;
   await faults.at("cutover:compared");
-  const record = await freeze(run, signal);
+  const record = await freeze(run, hasWayBack, signal);
   await faults.at("cutover:frozen");
   const summary = await completeProof(run, proof, signal);
   // The comparison may have taken hours.
-  await sayWarnings(run, live.pairings, signal);
+  refuseBlocking(await sayChangingFindings(run, live.pairings, signal));
   await stopTask(run, signal);
   await faults.at("cutover:stopped");
   // Before the way back takes its position, so that it does not replicate these statements.
-  await raiseCounters(run, live.pairings, signal);
+  refuseBlocking(sayFindings(run, await raiseCounters(run.servers, live.pairings, signal)));
   await dropCachedNumbers(run.servers, live.pairings, signal);
   const wayBack = hasWayBack ? await prepareWayBack(run, live, signal) : null;
   const equalAt = await Promise.all(live.marks.map((_, at) => logEnd(run.servers.at(at), signal)));
@@ -135,7 +134,7 @@ async function stopWrites(run: RunContext, proof: Proof, hasWayBack: boolean, si
   run.say(summary);
 }
 
-async function freeze(run: RunContext, signal: AbortSignal): Promise<CutoverRecord> {
+async function freeze(run: RunContext, hasWayBack: boolean, signal: AbortSignal): Promise<CutoverRecord> {
   const { task, servers, request, say } = run;
   const { clock } = run.master.world;
   const states = await Promise.all(servers.sources.map((server) => isReadOnly(server, signal)));
@@ -159,9 +158,13 @@ async function freeze(run: RunContext, signal: AbortSignal): Promise<CutoverReco
     if (record.frozen.includes(sourceId)) await setReadOnly(server, sourceId, "ON", signal);
     else if (states[at] === false) say(`Waiting for you to run SET GLOBAL read_only = ON on source ${sourceId}.`);
     while (!(await isReadOnly(server, signal))) await clock.sleep(readOnlyPollMs, signal);
+    // The way back has to write there, and so may that of another task which has made it read-only.
+    if (record.frozen.includes(sourceId) && !hasWayBack) await setSuperReadOnly(server, sourceId, signal);
     say(`Source ${sourceId} is read-only.`);
+    if ((await superReadOnly(server, signal)) === "OFF")
+      run.note(`super_read_only is OFF on source ${sourceId}, so administrators can still write there.`);
     const prepared = await countPrepared(server, signal);
-    if (prepared === null) say(`Warning: the account of source ${sourceId} may not list prepared XA transactions.`);
+    if (prepared === null) run.note(`the account of source ${sourceId} may not list prepared XA transactions.`);
     else if (prepared > 0) throw dmErrors.stillWritten([`source ${sourceId} has ${prepared} prepared XA transactions (see XA RECOVER)`]);
   }
   return record;

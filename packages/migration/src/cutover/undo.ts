@@ -48,7 +48,7 @@ export async function undo(run: RunContext): Promise<void> {
 }
 
 /** A hook that failed halfway may have moved some writers already. */
-async function writtenOnNewSide({ task, servers, say }: RunContext, { equalAt }: CutoverRecord, signal: AbortSignal): Promise<string[]> {
+async function writtenOnNewSide({ task, servers, note }: RunContext, { equalAt }: CutoverRecord, signal: AbortSignal): Promise<string[]> {
   const live = await openTaskComparison(task, servers, equalAt, signal);
   const targetMark = equalAt[servers.target.index];
   if (targetMark !== undefined)
@@ -57,9 +57,7 @@ async function writtenOnNewSide({ task, servers, say }: RunContext, { equalAt }:
   await live.check(signal);
   const unchecked = live.pairings.filter(({ isSkipped }) => isSkipped).map(({ id }) => id);
   if (unchecked.length > 0)
-    say(
-      `Warning: the new side has no binlog to show whether the application has written ${unchecked.join(", ")} there. Check that yourself.`,
-    );
+    note(`the new side has no binlog to show whether the application has written ${unchecked.join(", ")} there. Check that yourself.`);
   return live.open.map(({ pairing }) => pairing.id);
 }
 

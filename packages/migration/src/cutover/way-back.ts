@@ -29,6 +29,7 @@ import { leftOutOnReturn, reverseSubtask, whyIrreversible } from "./core/reverse
 import { enabledEvents, outsideChildren } from "./left-behind.ts";
 import type { OldAccount } from "./old-accounts.ts";
 import { warnOfOtherWaysBack, warnOfOtherWaysThere } from "./other-tasks.ts";
+import { superReadOnly } from "./read-only.ts";
 import type { RunContext } from "./run-context.ts";
 import { setStructuresAside, startFromStructures } from "./switch-structures.ts";
 
@@ -44,7 +45,7 @@ export async function checkWayBack(
   const irreversible = whyIrreversible(task.subtasks.length, pairings);
   if (request.back) await warnOfNewSchemas(run, signal);
   if (request.reverse === "" ? !isUsual : request.reverse === "false") {
-    say(`Warning: there will be no way back: ${irreversible ?? "add --reverse for one"}.`);
+    run.note(`there will be no way back: ${irreversible ?? "add --reverse for one"}.`);
     return false;
   }
   if (irreversible !== null) throw dmErrors.noWayBack([irreversible]);
@@ -53,6 +54,9 @@ export async function checkWayBack(
   const wider = filtered.find(({ isWider }) => isWider);
   const reasons = [
     whyNameTaken(run),
+    (await superReadOnly(run.servers.at(0), signal)) === "ON"
+      ? "the old side has super_read_only = ON, so nothing can be written there"
+      : null,
     wider === undefined ? null : `${wider.id} has columns that the source lacks`,
     await whyNotReadable(run, pairings, signal),
     await whyNotWritable(run, pairings, signal),
@@ -60,21 +64,17 @@ export async function checkWayBack(
   ].filter((reason) => reason !== null);
   if (reasons.length > 0) throw dmErrors.noWayBack([reasons.join("; ")]);
   const forChanges = lackingForSchemaChanges(account, account.schemas).join(" and ");
-  if (forChanges !== "") say(`Warning: a schema change would pause the way back, because the old side's account lacks ${forChanges}.`);
+  if (forChanges !== "") run.note(`a schema change would pause the way back, because the old side's account lacks ${forChanges}.`);
   const events = await enabledEvents(run.servers.at(0), pairings, signal);
-  if (events !== "") say(`Warning: disable these events on the old side, where read_only may not stop them: ${events}.`);
+  if (events !== "") run.note(`disable these events on the old side, where read_only may not stop them: ${events}.`);
   const children = await outsideChildren(run.servers.at(0), pairings, signal);
   if (children !== "")
-    say(
-      `Warning: the way back may cascade into these tables, which were not migrated, or stop at them. Drop their foreign keys: ${children}.`,
-    );
+    run.note(`the way back may cascade into these tables, which were not migrated, or stop at them. Drop their foreign keys: ${children}.`);
   const unguarded = request.back ? "" : filtered.map(({ id }) => id).join(", ");
   if (unguarded !== "")
-    say(
-      `Warning: the way back has no filters, so DROP, TRUNCATE or a cascade can remove rows that only the old side has, in ${unguarded}.`,
-    );
+    run.note(`the way back has no filters, so DROP, TRUNCATE or a cascade can remove rows that only the old side has, in ${unguarded}.`);
   const leftOut = request.back ? leftOutOnReturn(storedForward(run), pairings).join(", ") : "";
-  if (leftOut !== "") say(`Warning: these tables are outside the block-allow list, so their later changes are not replicated: ${leftOut}.`);
+  if (leftOut !== "") run.note(`these tables are outside the block-allow list, so their later changes are not replicated: ${leftOut}.`);
   warnOfOtherWaysBack(run, pairings);
   warnOfOtherWaysThere(run, pairings);
   say(`After the switch, task ${oppositeName(run)} will replicate to the old side.`);
@@ -90,7 +90,7 @@ async function warnOfNewSchemas(run: RunContext, signal: AbortSignal): Promise<v
       !(schema === forward.metaSchema && isMetaTable(name)) && wanted.tableAllowed(schema, name) && !covered.schemaAllowed(schema),
   );
   const schemas = [...new Set(missed.map(({ schema }) => schema))].join(", ");
-  if (schemas !== "") run.say(`Warning: these databases are not replicated back or compared, so move them yourself: ${schemas}.`);
+  if (schemas !== "") run.note(`these databases are not replicated back or compared, so move them yourself: ${schemas}.`);
 }
 
 /** Registers the new side as a source, so that a missing worker shows before anything is stopped. */
@@ -189,7 +189,8 @@ export async function startWayBack(run: RunContext, toml: string, signal: AbortS
     await leader.apply({ kind: "setStage", task, sources: [source], stage: "Running" });
   }
   const { result, msg } = await questions.waitForStage(leader, task, source, "Start", signal);
-  say(result ? `Task ${task} now replicates to the old side.` : `Warning: task ${task} is not running yet; see query-status: ${msg}`);
+  if (result) say(`Task ${task} now replicates to the old side.`);
+  else run.note(`task ${task} is not running yet; see query-status: ${msg}`);
 }
 
 const oppositeName = ({ request }: RunContext) => (request.back ? request.task : request.task + backSuffix);

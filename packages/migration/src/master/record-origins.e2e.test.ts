@@ -25,6 +25,7 @@ test("a task without a start position has all rows since its start, although the
     const task = [
       `name: ${name}`,
       "task-mode: incremental",
+      "accept: [26156]",
       `target-database: ${account(target, "plain")}`,
       "mysql-instances: [{source-id: s, block-allow-list: b}]",
       `block-allow-list: {b: {do-dbs: [${name}]}}`,

@@ -1,7 +1,9 @@
 /** The methods of `pb.Master` as types, and what their commands work with. */
+
 import type { TlsFiles, World } from "@skein/base";
 import type { EtcdCluster, Metastore } from "@skein/metastore";
 import type { Message } from "@skein/rpc";
+import type { CheckOutcome } from "../check/check-task.ts";
 import type { PasswordCipher } from "../config/crypto.ts";
 import type { SubtaskConfig } from "../config/subtask-config.ts";
 import type { Leader } from "./leader.ts";
@@ -48,12 +50,6 @@ export type MasterCall = (request: Message, signal?: AbortSignal) => Promise<Mes
 /** Requests may leave fields out; answers hold what is set (`wireSchema.complete` fills the rest). */
 export type MasterService = Readonly<Record<MasterMethod, MasterCall>>;
 
-export interface CheckOutcome {
-  readonly passed: boolean;
-  /** The text of `check-task`'s msg. */
-  readonly text: string;
-}
-
 export interface MasterParts {
   /** Runs the prechecks; counts limit how many items of a kind the text shows. */
   readonly checkTask: (
@@ -63,6 +59,7 @@ export interface MasterParts {
       readonly warnCount: number;
       readonly startTime: string;
       readonly removesMeta?: boolean;
+      readonly isRunning?: boolean;
       readonly started: readonly SubtaskConfig[];
       readonly stopped: readonly SubtaskConfig[];
       readonly signal: AbortSignal;

@@ -54,3 +54,9 @@ export const foreignSource = (source: string): CommonWorkerResponse => ({
   source,
   worker: "",
 });
+
+/** With `start-task -s`, each source may have been given a target of its own. */
+export function byTarget(subtasks: readonly SubtaskConfig[]) {
+  const groups = Map.groupBy(subtasks, ({ to, metaSchema }) => JSON.stringify([to.host, to.port, metaSchema]));
+  return [...groups.values()] as [SubtaskConfig, ...SubtaskConfig[]][];
+}

@@ -31,6 +31,7 @@ export interface ApiTask {
     }[];
   };
   readonly ignore_checking_items?: readonly string[];
+  readonly accept?: readonly string[];
   /** The task as task.yaml, without secrets, where the other fields cannot say all of it. */
   readonly task_config_file?: string;
 }

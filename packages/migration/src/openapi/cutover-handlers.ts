@@ -6,8 +6,8 @@ export const cutoverHandlers: Readonly<Record<string, ApiHandler>> = {
   getCutover: async (request, context) =>
     shown(await ask(context, "Cutover", { task: param(request, "task-name"), op: "status" }, request.signal)),
   dryRunCutover: async (request, context) => {
-    const { run, back = false, allow_skipped: allowSkipped = false, allow_extra: allowExtra = false } = request.body;
-    const wanted = { task: param(request, "task-name"), op: "dry-run", run, back, allowSkipped, allowExtra, takesOver: true };
+    const { run, back = false, allow_skipped: allowSkipped = false, allow_extra: allowExtra = false, accept = [] } = request.body;
+    const wanted = { task: param(request, "task-name"), op: "dry-run", run, back, allowSkipped, allowExtra, accept, takesOver: true };
     return shown(await ask(context, "Cutover", wanted, request.signal));
   },
 };

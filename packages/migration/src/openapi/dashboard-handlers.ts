@@ -60,7 +60,8 @@ export const dashboardHandlers: Readonly<Record<string, ApiHandler>> = {
   checkTask: async ({ body, signal }, context) => {
     const task = body["task"] as ApiTask | undefined;
     if (task === undefined) throw dmErrors.openapiCommon(["the request has no `task`"]);
-    const answer = await context.service.CheckTask({ task: taskYaml(task), errCnt: 50, warnCnt: 50 }, signal);
+    const removeMeta = body["remove_meta"] === true;
+    const answer = await context.service.CheckTask({ task: taskYaml(task), removeMeta, errCnt: 50, warnCnt: 50 }, signal);
     const text = textField(answer, "msg");
     return {
       passed: answer["result"] === true,

@@ -1,8 +1,10 @@
 /** Deleting a task drops its checkpoints. Their positions are remembered for a while, since clients often create the task again. */
+
 import { timeLimit } from "@skein/base";
 import { textOf } from "@skein/metastore";
 import { type CheckpointPlace, forgottenCheckpoints, readCheckpointPlaces } from "../check/target-contents.ts";
 import type { SubtaskConfig } from "../config/subtask-config.ts";
+import { blockingNames, refusalFor } from "../findings.ts";
 import { connect } from "../live/servers.ts";
 import { keys } from "../wire/keys.ts";
 import type { ApiTask } from "./api-task.ts";
@@ -32,18 +34,23 @@ async function remember({ world, store }: ApiContext, subtask: SubtaskConfig, si
   await store.put(keys.deletedTask(subtask.name), JSON.stringify(checkpoints), { lease: id });
 }
 
-/** Call once the task is created. Warns if it does not continue where its deleted namesake stood. */
-export async function takeDeletedCheckpoints({ store }: ApiContext, task: ApiTask): Promise<string[]> {
-  const key = keys.deletedTask(task.name);
-  const item = await store.get(key);
-  if (item === null) return [];
-  await store.delete({ key });
-  if (task.task_mode.toLowerCase() !== "incremental") return [];
+/** Call once the task is created. */
+export async function forgetDeletedCheckpoints({ store }: ApiContext, task: ApiTask): Promise<void> {
+  await store.delete({ key: keys.deletedTask(task.name) });
+}
+
+/** Refuses a task that does not continue where its deleted namesake stood. If that is accepted, returns the findings. */
+export async function checkDeletedCheckpoints({ store }: ApiContext, task: ApiTask): Promise<string[]> {
+  const item = await store.get(keys.deletedTask(task.name));
+  if (item === null || task.task_mode.toLowerCase() !== "incremental") return [];
   const starts = task.source_config.source_conf.map((each) => ({
     source: each.source_name,
     file: each.binlog_name,
     offset: each.binlog_pos,
   }));
   const kept = (JSON.parse(textOf(item)) as CheckpointPlace[]).filter(({ source }) => starts.some((start) => start.source === source));
-  return forgottenCheckpoints(kept, starts).map(({ message }) => message);
+  const gaps = forgottenCheckpoints(kept, starts);
+  const [blocking, messages] = [blockingNames(gaps, task.accept), gaps.map(({ message }) => message)];
+  if (blocking.length > 0) throw refusalFor(blocking).with({ annotate: messages.join("; ") });
+  return messages;
 }

@@ -128,7 +128,9 @@ export const operations: readonly Operation[] = [
   }),
   operation("GET", "/sources/{source-name}/schemas", "getSourceSchemas", "databases of a source", 200),
   operation("GET", "/sources/{source-name}/schemas/{schema-name}", "getSourceTables", "tables of a source's database", 200),
-  operation("POST", "/tasks/check", "checkTask", "run the prechecks of a task", 200, { body: object({ task: taskShape }, ["task"]) }),
+  operation("POST", "/tasks/check", "checkTask", "run the prechecks of a task", 200, {
+    body: object({ task: taskShape, remove_meta: flag }, ["task"]),
+  }),
   operation("POST", "/tasks/converters", "convertTask", "a task as JSON and as task.yaml", 200, {
     body: object({ task: taskShape, task_config_file: text }),
   }),
@@ -161,7 +163,7 @@ export const operations: readonly Operation[] = [
   }),
   operation("GET", "/tasks/{task-name}/cutover", "getCutover", "state of a task's cutover", 200),
   operation("POST", "/tasks/{task-name}/cutover/dry-run", "dryRunCutover", "rehearse a cutover; repeat while it is running", 200, {
-    body: object({ run: text, back: flag, allow_skipped: flag, allow_extra: flag }, ["run"]),
+    body: object({ run: text, back: flag, allow_skipped: flag, allow_extra: flag, accept: texts }, ["run"]),
   }),
   operation("POST", "/tasks/{task-name}/stop", "stopTask", "stop a task and keep it", 200, {
     body: object({ timeout_duration: text, source_name_list: texts }),

@@ -9,7 +9,7 @@ import type { SubtaskConfig } from "../config/subtask-config.ts";
 import { runDmctl } from "../control/dmctl.ts";
 import { masterParts } from "../master/parts.ts";
 import type { MasterParts } from "../master/service-context.ts";
-import { startTestMaster } from "../testing/master.ts";
+import { passedChecks, startTestMaster } from "../testing/master.ts";
 import type { Unit } from "../unit.ts";
 import { startWorker } from "../worker/dm-worker.ts";
 import { workerReaders } from "../worker/readers.ts";
@@ -33,7 +33,7 @@ beforeAll(async () => {
   base = `http://${address}`;
   const checkTask: MasterParts["checkTask"] = async (...given) => {
     await onStartStep();
-    return runsPrechecks ? await masterParts(world).checkTask(...given) : { passed: true, text: "pre-check is passed. " };
+    return runsPrechecks ? await masterParts(world).checkTask(...given) : passedChecks;
   };
   const removeMeta: MasterParts["removeMeta"] = () => onStartStep();
   const flags = ["-openapi", "-max-sources-per-worker=2"];
@@ -345,7 +345,10 @@ describe("a master's HTTP", () => {
     const withIdle = { ...(shown as object), binlog_filter_rule: { idle: { ignore_event: ["delete"] } } };
     expect((await api("PUT", "/tasks/oat", { task: withIdle })).text).toContain("filter idle has no effect");
     expect((await api("PUT", "/tasks/oat", { task: shown })).body).toMatchObject({ check_result: expect.not.stringContaining("unknown") });
-    expect((await api("POST", "/tasks/oat/start", {})).text, "the first start checks again").toContain("code=26120");
+    const start = async () => await api("POST", "/tasks/oat/start", {});
+    expect(await start(), "the first start checks again").toMatchObject({ status: 400, text: expect.stringContaining("code=26120") });
+    await api("PUT", "/tasks/oat", { task: { ...(shown as object), accept: ["26120", "26170", "26156", "26154"] } });
+    expect(await start()).toMatchObject({ status: 200, text: expect.stringContaining("code=26120") });
     await api("POST", "/tasks/oat/stop", {});
 
     await database.sql(`CREATE DATABASE dm_meta;
@@ -353,7 +356,8 @@ describe("a master's HTTP", () => {
     await api("DELETE", "/tasks/oat");
     expect(await send("POST", "/tasks", misplaced), "checkpoints stay by default").not.toContain("is lost");
     await api("DELETE", "/tasks/oat?keep_meta=false");
-    expect(await send("POST", "/tasks", misplaced)).toContain("the checkpoint of oa-1 at (bin.000002, 77) is lost");
+    expect(await send("POST", "/tasks", misplaced)).toMatch(/code=26175.*the checkpoint of oa-1 at \(bin.000002, 77\) is lost/);
+    expect(await send("POST", "/tasks", { ...misplaced, accept: ["26148"] })).toMatch(/check_result.*is lost/);
     for (const path of ["/tasks/oat", "/tasks/twin", "/sources/oa-1", "/sources/oa-2"])
       expect((await api("DELETE", path)).status).toBe(204);
   });

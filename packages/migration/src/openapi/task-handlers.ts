@@ -5,7 +5,7 @@ import { parseTask } from "../config/task-yaml.ts";
 import { dmErrors } from "../errors.ts";
 import type { ApiTask } from "./api-task.ts";
 import { type ApiContext, type ApiHandler, type ApiRequest, ask, list, param, textField } from "./ask-master.ts";
-import { dropMeta, takeDeletedCheckpoints } from "./deleted-tasks.ts";
+import { checkDeletedCheckpoints, dropMeta, forgetDeletedCheckpoints } from "./deleted-tasks.ts";
 import { disabledSources } from "./source-handlers.ts";
 import { knownTask, taskYamls } from "./stored-tasks.ts";
 import { idleFilters } from "./table-rules.ts";
@@ -31,8 +31,9 @@ export const taskHandlers: Readonly<Record<string, ApiHandler>> = {
   createTask: async (request, context) => {
     const task = request.body["task"] as ApiTask | undefined;
     if (task === undefined) throw dmErrors.openapiCommon(["the request has no `task`"]);
+    const gaps = await checkDeletedCheckpoints(context, task);
     const answer = await ask(context, "StartTask", { task: taskYaml(task), createOnly: true }, request.signal);
-    const gaps = await takeDeletedCheckpoints(context, task);
+    await forgetDeletedCheckpoints(context, task);
     return { check_result: checkResult(request, textField(answer, "checkResult"), ...gaps, ...idleFilters(task)), task: shownTask(task) };
   },
   getTasks: async ({ query, signal }, context) => {
@@ -117,10 +118,9 @@ async function startTask(request: ApiRequest, context: ApiContext): Promise<obje
   const removeMeta = request.body["remove_meta"] === true;
   if (startTime === "" && safeModeDuration === "" && !removeMeta) {
     const stages = present.flatMap(({ status }, at) => (sources.length === 0 || sources.includes(all[at] ?? "") ? status.stage : []));
-    // The servers may have changed since the task was created, and a finished copy is not repeated.
-    const found = stages.includes("Stopped") || stages.includes("Finished") ? await findings(context, yaml, request.signal) : "";
-    await ask(context, "OperateTask", { op: "Resume", name, sources }, request.signal);
-    return startAnswer(request, found);
+    // A finished copy is not repeated, which the prechecks report.
+    if (stages.every((stage) => stage === "Finished")) await ask(context, "CheckTask", { task: yaml }, request.signal);
+    return startAnswer(request, textField(await ask(context, "OperateTask", { op: "Resume", name, sources }, request.signal), "msg"));
   }
   if (present.some(({ status }) => stagesOfRunning.has(status.stage)))
     throw dmErrors.openapiCommon([`task ${name} have running subtasks, please stop them first`]);
@@ -129,12 +129,6 @@ async function startTask(request: ApiRequest, context: ApiContext): Promise<obje
   const answer = await ask(context, "RestartTask", { name, sources, removeMeta, startTime, safeModeDuration }, request.signal);
   const found = (answer["checkResults"] as readonly string[]).filter((text) => text.startsWith(checkHead));
   return startAnswer(request, found.join("\n"));
-}
-
-/** Empty if the prechecks pass without a warning, or cannot run. */
-async function findings(context: ApiContext, yaml: string, signal: AbortSignal): Promise<string> {
-  const text = textField(await context.service.CheckTask({ task: yaml, errCnt: 10, warnCnt: 10 }, signal), "msg");
-  return text.includes(checkHead) ? text.slice(text.indexOf(checkHead)) : "";
 }
 
 function startAnswer(request: ApiRequest, found: string): object | undefined {

@@ -1,4 +1,5 @@
 /** The state of a task's subtasks, in the OpenAPI's words. */
+import { classOf } from "../findings.ts";
 import type { QueryStatusListMessage, QueryStatusMessage, SubTaskStatusMessage } from "../wire/messages.ts";
 import { type ApiContext, ask } from "./ask-master.ts";
 
@@ -41,7 +42,13 @@ export function apiStatus({ source, status }: Subtask): object {
       ? {}
       : {
           warning_count: warnings.total,
-          warnings: warnings.first.map((each) => ({ code: each.ErrCode, message: each.Message, workaround: each.Workaround })),
+          warnings: warnings.first.map(({ ErrCode: code, Message: message, Workaround: workaround }) => ({
+            code,
+            class: classOf(code),
+            message,
+            workaround,
+          })),
+          blocking: warnings.blocking,
         }),
     ...(dump === undefined
       ? {}

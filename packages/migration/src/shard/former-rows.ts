@@ -5,6 +5,7 @@ import type { SubtaskConfig } from "../config/subtask-config.ts";
 import { dmErrors } from "../errors.ts";
 import { selectionOf } from "../filter/core/table-selection.ts";
 import { recordedTables } from "../live/recorded-tables.ts";
+import { isOfRows } from "../target/core/omission.ts";
 import { listOmissions } from "../target/omission-store.ts";
 import type { Target } from "../target/target.ts";
 import { isMissingTable } from "../target/target-errors.ts";
@@ -25,7 +26,7 @@ export async function mayHaveFormerRows(
   for (const subtask of subtasks) {
     const { router } = selectionOf(subtask);
     const goesThere = ({ schema, table }: TableRef) => tableName(router.route(schema, table)) === tableName(merged);
-    const omitted = (await listOmissions(target, subtask, signal)).map(({ table }) => unquoteTable(table));
+    const omitted = (await listOmissions(target, subtask, signal)).filter(isOfRows).map(({ table }) => unquoteTable(table));
     if (omitted.some(({ schema, name }) => goesThere({ schema, table: name }))) return true;
     const recorded = (await recordedTables(target, "bytes", subtask, signal)).filter(goesThere);
     const present = new Set(recorded.length === 0 ? [] : (await collisions.shardsOf(subtask)).map(tableName));

@@ -5,7 +5,7 @@
  */
 import { Semaphore } from "@skein/base";
 import { quoteTable } from "@skein/mysql";
-import { droppedTables, isByFilter, type Omission } from "../target/core/omission.ts";
+import { droppedTables, isByFilter, type Omission, redefinedTables } from "../target/core/omission.ts";
 import { countOmissions, createOmissionTable, listOmissions, type OmissionPlace, omissionStatement } from "../target/omission-store.ts";
 import type { Target } from "../target/target.ts";
 import type { PlaceName } from "./ddl/core/written-statement.ts";
@@ -44,6 +44,10 @@ export class Omissions {
 
   get dropped(): PlaceName[] {
     return droppedTables([...this.#stored.values(), ...this.#unsaved.values()]);
+  }
+
+  get redefined(): string[] {
+    return redefinedTables([...this.#stored.values(), ...this.#unsaved.values()]);
   }
 
   note({ schema, name }: PlaceName, cause: Cause): void {

@@ -3,7 +3,7 @@ import type { Pool } from "@skein/mysql";
 import type { SubtaskConfig } from "../config/subtask-config.ts";
 import { rowsIfThere } from "../live/servers.ts";
 import { metaTable, metaTableOptions, textLiteral, textOf } from "./core/meta-tables.ts";
-import type { Omission } from "./core/omission.ts";
+import { isOfRows, type Omission } from "./core/omission.ts";
 
 export type OmissionPlace = Pick<SubtaskConfig, "metaSchema" | "name" | "sourceId">;
 
@@ -42,9 +42,9 @@ export async function countOmissions(target: Queries, place: OmissionPlace, sign
   return Number((await select(target, "COUNT(*)", place, signal))[0]?.[0] ?? 0);
 }
 
-/** Lists those of all these sources. `clear` removes those that it is told to, unless they were noted again since. */
+/** Lists those about rows, of all these sources. `clear` removes those that it is told to, unless they were noted again since. */
 export async function presentOmissions(target: Queries, places: readonly [OmissionPlace, ...OmissionPlace[]], signal: AbortSignal) {
-  const all = (await Promise.all(places.map((place) => listOmissions(target, place, signal)))).flat();
+  const all = (await Promise.all(places.map((place) => listOmissions(target, place, signal)))).flat().filter(isOfRows);
   return {
     all,
     async clear(isSettled: (omission: Omission) => boolean): Promise<void> {

@@ -1,9 +1,18 @@
 /** A master of this process for tests: embedded metadata, and by default no pre-check and nothing to clean in targets. */
+
 import { join } from "node:path";
 import type { World } from "@skein/base";
+import type { CheckOutcome } from "../check/check-task.ts";
 import { launchMaster } from "../config/process-config.ts";
 import { type Master, startMaster } from "../master/dm-master.ts";
 import type { MasterParts } from "../master/service-context.ts";
+
+export const passedChecks: CheckOutcome = {
+  passed: true,
+  text: "pre-check is passed. ",
+  report: { results: [], summary: { passed: true, total: 1, successful: 1, failed: 0, warning: 0 } },
+  findings: [],
+};
 
 export async function startTestMaster(
   world: World,
@@ -24,6 +33,6 @@ export async function startTestMaster(
   return await startMaster(world, {
     config: launched.config,
     versionText: "v\n",
-    parts: { checkTask: async () => ({ passed: true, text: "pre-check is passed. " }), removeMeta: async () => {}, ...options.parts },
+    parts: { checkTask: async () => passedChecks, removeMeta: async () => {}, ...options.parts },
   });
 }

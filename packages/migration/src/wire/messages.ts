@@ -67,7 +67,8 @@ export interface SubTaskStatusMessage {
   readonly load?: Readonly<Record<string, unknown>>;
   readonly sync?: Readonly<Record<string, unknown>>;
   readonly validation?: { readonly stage: Stage; readonly errorRowsStatus?: string } | null;
-  readonly warnings?: { readonly total: number; readonly first: readonly ProcessErrorMessage[] };
+  /** `blocking` names all that block, also those beyond `first`. */
+  readonly warnings?: { readonly total: number; readonly first: readonly ProcessErrorMessage[]; readonly blocking: readonly string[] };
   readonly detail?: {
     readonly lagMs: number | string;
     readonly backlogBytes?: number | string;

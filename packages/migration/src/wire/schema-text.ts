@@ -90,6 +90,8 @@ message StartTaskRequest {
   string until = 1010;
   // Refuses a task that a cutover has stopped.
   bool isImport = 1011;
+  // Added to \`accept\` of the task file.
+  repeated string accept = 1012;
 }
 message StartTaskResponse { bool result = 1; string msg = 2; repeated CommonWorkerResponse sources = 3; string checkResult = 4; }
 message RestartTaskRequest { string name = 1; repeated string sources = 2; bool removeMeta = 3; string startTime = 4; string safeModeDuration = 5; }
@@ -99,10 +101,12 @@ message OperateTaskResponse { TaskOp op = 1; bool result = 2; string msg = 3; re
 message UpdateTaskRequest {
   string task = 1; repeated string sources = 2; string file = 1000;
   // Without inPlace, the task must be paused or stopped, and the fields after it have no effect.
-  bool inPlace = 1001; bool dryRun = 1002; bool noHistory = 1003; string until = 1004;
+  bool inPlace = 1001; bool dryRun = 1002; bool noHistory = 1003; string until = 1004; repeated string accept = 1005;
 }
 message UpdateTaskResponse { bool result = 1; string msg = 2; repeated CommonWorkerResponse sources = 3; string checkResult = 4; }
-message CheckTaskRequest { string task = 1; int64 errCnt = 2; int64 warnCnt = 3; string startTime = 4; string file = 1000; }
+message CheckTaskRequest {
+  string task = 1; int64 errCnt = 2; int64 warnCnt = 3; string startTime = 4; string file = 1000; bool removeMeta = 1001; repeated string accept = 1002;
+}
 message CheckTaskResponse { bool result = 1; string msg = 2; }
 
 message QueryStatusListRequest { string name = 1; repeated string sources = 2; }
@@ -130,7 +134,7 @@ message SubTaskStatus {
   SubTaskDetail detail = 1000;
   oneof differences { Warnings warnings = 1001; }
 }
-message Warnings { int32 total = 1; repeated ProcessError first = 2; }
+message Warnings { int32 total = 1; repeated ProcessError first = 2; repeated string blocking = 3; }
 message CheckStatus { bool passed = 1; int32 total = 2; int32 successful = 3; int32 failed = 4; int32 warning = 5; bytes detail = 6; }
 message DumpStatus {
   int64 totalTables = 1; double completedTables = 2; double finishedBytes = 3; double finishedRows = 4; double estimateTotalRows = 5;
@@ -267,6 +271,7 @@ message ClearValidationWarningsResponse { bool result = 1; string msg = 2; repea
 message CutoverRequest {
   string task = 1; string op = 2; string run = 3; bool takesOver = 4; bool back = 5; string reverse = 6; string compare = 7;
   bool waitReadOnly = 8; bool allowSkipped = 9; bool hasHook = 10; double timeoutMs = 11; bool allowExtra = 12;
+  repeated string accept = 13;
 }
 message CutoverResponse {
   bool result = 1; string msg = 2; string phase = 3; bool running = 4; bool back = 5; string verdict = 6; repeated string lines = 7;

@@ -1,5 +1,7 @@
 /** Facts of units as the wire's messages. */
+
 import type { CodedError } from "@skein/base";
+import { blockingNames, findingName, refusalFor } from "../findings.ts";
 import type { Blocker, ProgressStatus, UnitKind, UnitStatus } from "../unit.ts";
 import type { ProcessErrorMessage, SubTaskStatusMessage } from "../wire/messages.ts";
 import type { StepKind, SubtaskState } from "./core/subtask.ts";
@@ -16,6 +18,12 @@ export function processError(error: CodedError): ProcessErrorMessage {
   };
 }
 
+/** The names of the unit's blocking findings that are not accepted. */
+export function blockingIn(unit: UnitStatus | null, accept: readonly string[] = []): string[] {
+  if (unit?.kind === "Sync") return blockingNames(unit.sync.warnings ?? [], [...accept, ...(unit.sync.excused ?? [])]);
+  return unit?.kind === "Load" ? blockingNames(unit.load.warnings ?? [], accept) : [];
+}
+
 const warningsShownMax = 100;
 
 /** The unit shown for a step until the step reports its own. */
@@ -28,6 +36,7 @@ export function subtaskStatus(facts: {
   readonly unit: UnitStatus | null;
   readonly epoch: number;
   readonly until?: string | undefined;
+  readonly accept?: readonly string[] | undefined;
 }): SubTaskStatusMessage {
   const { state, unit } = facts;
   const base = {
@@ -37,7 +46,8 @@ export function subtaskStatus(facts: {
     result: state.result === null ? null : { isCanceled: state.result.isCanceled, errors: state.result.errors.map(processError) },
     unresolvedDDLLockID: unit?.kind === "Sync" ? (unit.sync.lockId ?? "") : "",
   } as const;
-  const blockers = blockersOf(state, unit, facts.name);
+  const blocking = blockingIn(unit, facts.accept);
+  const blockers = blockersOf(state, unit, facts.name, blocking);
   if (unit === null) return { ...base, detail: { ...emptyDetail, blockers, epoch: facts.epoch } };
   switch (unit.kind) {
     case "Dump": {
@@ -61,7 +71,7 @@ export function subtaskStatus(facts: {
       const { load } = unit;
       return {
         ...base,
-        ...shownWarnings(load.warnings),
+        ...shownWarnings(blocking, load.warnings),
         load: {
           finishedBytes: whole(load.finishedBytes),
           totalBytes: whole(load.totalBytes),
@@ -77,7 +87,7 @@ export function subtaskStatus(facts: {
       const { sync } = unit;
       return {
         ...base,
-        ...shownWarnings(sync.warnings),
+        ...shownWarnings(blocking, sync.warnings),
         sync: {
           totalEvents: whole(sync.totalEvents),
           totalTps: whole(sync.totalTps),
@@ -94,7 +104,7 @@ export function subtaskStatus(facts: {
             synced: group.synced,
             unsynced: group.unsynced,
           })),
-          synced: sync.synced,
+          synced: sync.synced && blocking.length === 0,
           binlogType: sync.binlogType,
           secondsBehindMaster: whole(sync.secondsBehindMaster),
           blockDDLOwner: sync.blockDdlOwner,
@@ -146,7 +156,7 @@ function rates(progress: ProgressStatus) {
   };
 }
 
-function blockersOf(state: SubtaskState, unit: UnitStatus | null, task: string): readonly Blocker[] {
+function blockersOf(state: SubtaskState, unit: UnitStatus | null, task: string, blocking: readonly string[]): readonly Blocker[] {
   if (state.stage === "Paused" && state.result !== null) {
     const error = state.result.errors[0];
     if (error !== undefined && !state.result.isCanceled)
@@ -155,7 +165,9 @@ function blockersOf(state: SubtaskState, unit: UnitStatus | null, task: string):
   }
   const own =
     unit === null ? null : unit.kind === "Dump" ? unit.dump.blocker : unit.kind === "Load" ? unit.load.blocker : unit.sync.blocker;
-  return own === null || state.stage !== "Running" ? [] : [own];
+  if (state.stage !== "Running") return [];
+  const refusal = blocking.length === 0 ? null : refusalFor(blocking);
+  return [own, refusal && { what: refusal.detail, nextStep: refusal.workaround }].filter((blocker) => blocker !== null);
 }
 
 function percent(done: number, all: number): string {
@@ -167,8 +179,9 @@ function whole(value: number): number {
   return Number.isFinite(value) ? Math.round(value) : 0;
 }
 
-function shownWarnings(warnings: readonly CodedError[] = []): Pick<SubTaskStatusMessage, "warnings"> {
-  return warnings.length === 0
-    ? {}
-    : { warnings: { total: warnings.length, first: warnings.slice(0, warningsShownMax).map(processError) } };
+function shownWarnings(blocking: readonly string[], warnings: readonly CodedError[] = []): Pick<SubTaskStatusMessage, "warnings"> {
+  if (warnings.length === 0) return {};
+  const names = new Set(blocking);
+  const { blocks = [], others = [] } = Object.groupBy(warnings, (warning) => (names.has(findingName(warning)) ? "blocks" : "others"));
+  return { warnings: { total: warnings.length, first: [...blocks, ...others].slice(0, warningsShownMax).map(processError), blocking } };
 }

@@ -8,13 +8,14 @@ import { MysqlConnectionError } from "@skein/mysql";
 import { isUrl } from "../config/object-url.ts";
 import type { StartOptions, SubtaskConfig } from "../config/subtask-config.ts";
 import { asCodedError, dmErrors } from "../errors.ts";
+import { refuseBlocking } from "../findings.ts";
 import { withNextStep } from "../next-step.ts";
 import type { Unit, UnitStatus } from "../unit.ts";
 import type { SubTaskStatusMessage } from "../wire/messages.ts";
 import { isResumable } from "./core/auto-resume.ts";
 import { isIdTaken } from "./core/stream-id.ts";
 import { hasEnd, nextState, type StepKind, type SubtaskEvent, type SubtaskState, stepsOf } from "./core/subtask.ts";
-import { subtaskStatus } from "./status.ts";
+import { blockingIn, subtaskStatus } from "./status.ts";
 import type { StreamIds } from "./stream-ids.ts";
 import type { SyncControl, UnitContext, Units } from "./unit-context.ts";
 
@@ -143,7 +144,8 @@ export class Subtask {
     const unit = this.#unit?.status() ?? this.#lastStatus;
     const epoch = this.#unit?.epoch ?? 0;
     const step = this.#steps[this.#step] ?? "sync";
-    return subtaskStatus({ name: this.name, state: this.#state, step, unit, epoch, until: this.#config?.until });
+    const { until, accept } = this.#config ?? {};
+    return subtaskStatus({ name: this.name, state: this.#state, step, unit, epoch, until, accept });
   }
 
   unitStatus(): UnitStatus | null {
@@ -194,6 +196,7 @@ export class Subtask {
         if (!hasEnd(step) && config.until === undefined)
           throw new MysqlConnectionError("CLOSED", config.from, "the source ended the stream, probably because it is shutting down");
         const isLast = this.#step + 1 >= this.#steps.length;
+        if (isLast) refuseBlocking(blockingIn(this.#lastStatus, config.accept));
         if (isLast && endsByItself && this.#lastStatus !== null) await unlessAborted(this.#options.finish.save(this.#lastStatus), signal);
         if (step === "load") await unlessAborted(this.#options.loadFiles.leave(), signal);
         if (isLast) return this.#apply({ kind: "allFinished" });

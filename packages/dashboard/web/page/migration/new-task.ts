@@ -1,5 +1,5 @@
 /** A task in four steps. Nothing is created before its checks have passed and its plan is confirmed. */
-import type { Step } from "../dialog.ts";
+import type { Answers, Step } from "../dialog.ts";
 import type { Content } from "../dom.ts";
 import { choice, code, field, folded, group, notice, problem, table, text } from "../widgets.ts";
 import { api, type Source, sourcePath, taskPath } from "./api.ts";
@@ -19,6 +19,8 @@ interface Draft {
   databases: readonly Database[];
   chosen: readonly Database[];
   target: Server;
+  /** The blocking findings that the user has ticked. */
+  accepted: readonly string[];
 }
 
 interface Checks {
@@ -28,7 +30,7 @@ interface Checks {
     readonly state: string;
     readonly desc: string;
     readonly instruction?: string;
-    readonly errors?: readonly { readonly short_error: string }[];
+    readonly errors?: readonly { readonly short_error: string; readonly accept?: string }[];
   }[];
   readonly task_config_file: string;
 }
@@ -42,7 +44,7 @@ const systemSchemas = ["mysql", "information_schema", "performance_schema", "sys
 
 export function newTask(offered: readonly Source[], takenNames: readonly string[]): Step {
   const sources = offered.length === 1 ? offered.map(({ name }) => name) : [];
-  return sourcesStep({ offered, takenNames, name: "", mode: "all", sources, databases: [], chosen: [], target: noServer });
+  return sourcesStep({ offered, takenNames, name: "", mode: "all", sources, databases: [], chosen: [], target: noServer, accepted: [] });
 }
 
 function sourcesStep(draft: Draft): Step {
@@ -111,7 +113,7 @@ function targetStep(draft: Draft): Step {
     action: {
       label: "Run checks",
       run: (answers) => {
-        draft.target = serverOf(answers);
+        Object.assign(draft, { target: serverOf(answers), accepted: [] });
         return checksStep(draft);
       },
     },
@@ -120,18 +122,26 @@ function targetStep(draft: Draft): Step {
 
 async function checksStep(draft: Draft): Promise<Step> {
   const task = taskOf(draft);
-  const checks = await api<Checks>("POST", "/tasks/check", { task });
+  // A checkpoint left under this name would skip the copy that the plan promises.
+  const how = { remove_meta: true };
+  const checks = await api<Checks>("POST", "/tasks/check", { task, ...how });
+  const blocking = [...new Set(checks.findings.flatMap(({ errors = [] }) => errors.flatMap(({ accept }) => accept ?? [])))];
+  const again = (answers: Answers) => checksStep(Object.assign(draft, { accepted: [...draft.accepted, ...answers.all("accept")] }));
   const start = async () => {
     await api("POST", "/tasks", { task });
-    // A checkpoint left under this name would skip the copy that the plan promises.
-    await api("POST", `${taskPath(draft.name)}/start`, { remove_meta: true });
+    await api("POST", `${taskPath(draft.name)}/start`, how);
     return null;
   };
   return {
     title: "New task, step 4 of 4: checks and plan",
     content: [
       findings(checks),
-      text(`${modes[draft.mode]}. Rows in ${draft.target.host}:${draft.target.port} that have the same key are overwritten.`),
+      blocking.length > 0 &&
+        group(
+          "Mend these, or accept those that you intend",
+          blocking.map((name) => choice("checkbox", name, "accept", name)),
+        ),
+      text(`${modes[draft.mode]}. The target is ${draft.target.host}:${draft.target.port}.`),
       text(`If an earlier task called ${draft.name} left a checkpoint there, it is discarded.`),
       isMerging(draft) && text("Databases of the same name are merged, and their schema changes wait for each other."),
       table(
@@ -141,15 +151,21 @@ async function checksStep(draft: Draft): Promise<Step> {
       folded("As a task file, for adding filters and routes", code(checks.task_config_file)),
     ],
     back: () => targetStep(draft),
-    action: checks.passed ? { label: "Start task", run: start } : { label: "Check again", run: () => checksStep(draft) },
+    action: checks.passed ? { label: "Start task", run: start } : { label: "Check again", run: again },
   };
 }
 
 function findings(checks: Checks): Content {
   if (checks.findings.length === 0) return checks.passed ? notice("good", "All checks passed.") : problem(checks.check_result);
   return checks.findings.map(({ state, desc, errors = [], instruction }) => {
-    const what = errors.map(({ short_error }) => short_error).join("; ") || desc;
-    return state === "fail" ? notice("bad", `Failed: ${what}`, instruction) : notice("warn", `Warning: ${what}`, instruction);
+    const { blocking = [], others = [] } = Object.groupBy(errors, ({ accept }) => (accept === undefined ? "others" : "blocking"));
+    const what = others.map(({ short_error }) => short_error).join("; ") || desc;
+    return [
+      blocking.map(({ accept, short_error }) => notice("bad", `Blocking, ${accept}: ${short_error}`)),
+      state === "fail"
+        ? notice("bad", `Failed: ${what}`, instruction)
+        : others.length > 0 && notice("warn", `Warning: ${what}`, instruction),
+    ];
   });
 }
 
@@ -164,6 +180,7 @@ function taskOf(draft: Draft): object {
     task_mode: draft.mode,
     task_config_file: baseFile(draft),
     ...(isMerging(draft) ? { shard_mode: "pessimistic" } : {}),
+    ...(draft.accepted.length > 0 ? { accept: draft.accepted } : {}),
     enhance_online_schema_change: true,
     on_duplicate: "replace",
     target_config: draft.target,

@@ -1,4 +1,8 @@
 /** The result of prechecks in the shape that scripts read. */
+import type { CodedError } from "@skein/base";
+import { dmErrors } from "../../errors.ts";
+import { blockingNames, classOf, type FindingClass, findingName } from "../../findings.ts";
+
 export type CheckState = "success" | "warn" | "fail";
 
 export interface CheckProblem {
@@ -6,6 +10,15 @@ export interface CheckProblem {
   readonly short_error: string;
   readonly self?: string;
   readonly other?: string;
+  /** Gives a warning its code and class. One without is a plain note. */
+  readonly finding?: CodedError;
+}
+
+export interface ReportedProblem extends Omit<CheckProblem, "finding"> {
+  readonly code?: number;
+  readonly class?: FindingClass;
+  /** The name by which to accept it, as long as it blocks. */
+  readonly accept?: string;
 }
 
 export interface CheckResult {
@@ -13,7 +26,7 @@ export interface CheckResult {
   readonly name: string;
   readonly desc: string;
   readonly state: CheckState;
-  readonly errors?: readonly CheckProblem[];
+  readonly errors?: readonly ReportedProblem[];
   readonly instruction?: string;
   /** `address of db instance - host:port` */
   readonly extra?: string;
@@ -30,18 +43,27 @@ export interface CheckReport {
   };
 }
 
-/** Successes are counted, not listed; the lists are cut to the counts that the user asked for, failures first. */
+export function reportedProblem({ finding, ...problem }: CheckProblem, accept: readonly string[]): ReportedProblem {
+  if (problem.severity === "fail") return problem;
+  const { code } = finding ?? dmErrors.note;
+  const blocks = finding !== undefined && blockingNames([finding], accept).length > 0;
+  return { ...problem, code, class: classOf(code), ...(blocks ? { accept: findingName(finding) } : {}) };
+}
+
+const blocks = ({ errors = [] }: CheckResult): boolean => errors.some(({ accept }) => accept !== undefined);
+
+/** Successes are counted, not listed; the lists are cut to the counts that the user asked for, failures first. What blocks is never cut. */
 export function reportOf(
   results: readonly CheckResult[],
   limits: { readonly errorsMax: number; readonly warningsMax: number },
 ): CheckReport {
   const count = (state: CheckState) => results.filter((result) => result.state === state).length;
   const failed = results.filter(({ state }) => state === "fail").slice(0, Math.max(0, limits.errorsMax));
-  const warned = results.filter(({ state }) => state === "warn").slice(0, Math.max(0, limits.warningsMax));
+  const warned = results.filter(({ state }) => state === "warn").filter((result, at) => at < limits.warningsMax || blocks(result));
   return {
     results: [...failed, ...warned],
     summary: {
-      passed: count("fail") === 0,
+      passed: count("fail") === 0 && !results.some(blocks),
       total: results.length,
       successful: count("success"),
       failed: count("fail"),
@@ -71,4 +93,8 @@ export function passedText(report: CheckReport): string {
 }
 
 export const fail = (text: string): CheckProblem[] => [{ severity: "fail", short_error: text }];
+/** A note. Whatever may leave rows or definitions wrong is `found` instead. */
 export const warn = (text: string): CheckProblem[] => [{ severity: "warn", short_error: text }];
+export const found = (finding: CodedError): CheckProblem => ({ severity: "warn", short_error: finding.message, finding });
+export const missedTables = (reason: string): CheckProblem[] => [found(dmErrors.tablesMissed([reason]))];
+export const missedChanges = (reason: string): CheckProblem[] => [found(dmErrors.changesMissed([reason]))];

@@ -13,7 +13,7 @@ import {
 import type { SubtaskConfig } from "../../config/subtask-config.ts";
 import { isLoggedInPart } from "../../copy/core/row-image.ts";
 import { defaultSqlFor, defaultValue } from "../../sync/core/column-defaults.ts";
-import type { CheckProblem } from "./report.ts";
+import { type CheckProblem, missedChanges } from "./report.ts";
 import { fitOf } from "./row-filters.ts";
 
 export interface RowImageFacts {
@@ -42,9 +42,10 @@ export function rowImageProblems(facts: RowImageFacts): CheckProblem[] {
   if (affected.length === 0) return [];
   const failures = affected.flatMap((pair) => tableFailures(pair, facts));
   const warnings = affected.flatMap((pair) => tableWarnings(pair, rowImage));
+  const risks = affected.flatMap(({ source }) => roundedDefaults(source, rowImage));
   if (!showsReplaces) failures.push("binlog_annotate_row_events is OFF, so a REPLACE cannot be told from an UPDATE");
   for (const name of replacingPrograms)
-    warnings.push(
+    risks.push(
       `a REPLACE in ${name} cannot be told from an UPDATE, so the target may keep columns that were reset to their defaults, or reset others`,
     );
   if (subtask.mode === "incremental" && subtask.syncer.safeMode)
@@ -52,6 +53,7 @@ export function rowImageProblems(facts: RowImageFacts): CheckProblem[] {
   return [
     ...failures.map((text) => ({ severity: "fail" as const, short_error: `binlog_row_image is ${rowImage}: ${text}` })),
     ...warnings.map((text) => ({ severity: "warn" as const, short_error: `binlog_row_image is ${rowImage}: ${text}` })),
+    ...risks.flatMap((text) => missedChanges(`binlog_row_image is ${rowImage}: ${text}`)),
   ];
 }
 
@@ -80,11 +82,15 @@ function tableWarnings({ source, target, extracted }: TablePair, rowImage: strin
   const hasKey = uniqueKeys(target ?? source).some((names) => names.every((name) => known.has(name.toLowerCase())));
   if (!hasKey && logged.length < source.columns.length)
     warnings.push(`the logged columns of ${nameOf(source)} are no key in the target: a change that matches several rows stops with 36107`);
-  for (const { name, type, defaultSql = "" } of rowImage === "MINIMAL" ? source.columns : []) {
-    if (type.name === "float" && mayBeRounded(defaultSql))
-      warnings.push(`rows that omit ${nameOf(source)}.${quoteIdentifier(name)} may get its default rounded to ${defaultSql}`);
-  }
   return warnings;
+}
+
+function roundedDefaults(source: TableDefinition, rowImage: string): string[] {
+  return (rowImage === "MINIMAL" ? source.columns : [])
+    .filter(({ type, defaultSql = "" }) => type.name === "float" && mayBeRounded(defaultSql))
+    .map(
+      ({ name, defaultSql }) => `rows that omit ${nameOf(source)}.${quoteIdentifier(name)} may get its default rounded to ${defaultSql}`,
+    );
 }
 
 /** The columns of a before image. */

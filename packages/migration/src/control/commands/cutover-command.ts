@@ -1,9 +1,12 @@
 /** `cutover`: follows the master's progress, and runs the hook on this machine between its two halves. */
+
 import { parseDuration } from "@skein/base";
 import { type CutoverProgress, type CutoverRequest, requestDefaults, secondsText } from "../../cutover/core/messages.ts";
 import type { Answer } from "../../wire/messages.ts";
+import { checkHook } from "../check-hook.ts";
 import { type Command, type CommandContext, ControlError, wrongUse } from "../command.ts";
 import { taskName } from "../files.ts";
+import { accept } from "./task-commands.ts";
 
 const masterAwayMsMax = 60_000;
 const retryMs = 500;
@@ -14,6 +17,7 @@ export const cutover: Command = {
   about: "Proves that source and target are equal and switches the application over",
   flags: [
     { name: "abort", kind: "bool", about: "undo an unfinished cutover" },
+    accept,
     { name: "allow-extra", kind: "bool", about: "accept rows that only the new side has, if filters or former shards may have left them" },
     { name: "allow-skipped", kind: "bool", about: "accept tables that cannot be compared, such as filtered ones" },
     { name: "back", kind: "bool", about: "return to the old side after a cutover with a way back" },
@@ -27,6 +31,7 @@ export const cutover: Command = {
   ],
   run: async (context) => {
     const request = await requestOf(context);
+    if (request.hasHook && (request.op === "switch" || request.op === "dry-run")) await checkHook(context.world, context.flag("hook"));
     const progress = await follow(context, request);
     if (request.op === "abort") context.print("Verdict: aborted. The application stays where it was.\n");
     if (request.op === "dry-run")
@@ -61,6 +66,7 @@ async function requestOf(context: CommandContext): Promise<CutoverRequest> {
     waitReadOnly: isOn("wait-read-only"),
     allowSkipped: isOn("allow-skipped"),
     allowExtra: isOn("allow-extra"),
+    accept: context.list("accept"),
     hasHook: context.isSet("hook"),
     timeoutMs,
   };

@@ -21,19 +21,41 @@ const until = {
   about: "where replication ends: a GTID set, a position such as mysql-bin.000007:1234, a time, or none",
 } as const;
 
+export const accept = {
+  name: "accept",
+  kind: "strings",
+  about: "a blocking finding that is intended, as CODE or CODE:db.table",
+} as const;
+
+const removeMeta = {
+  name: "remove-meta",
+  kind: "bool",
+  about: "drop what an earlier task of this name left in the target's meta schema",
+} as const;
+
 export const checkTask: Command = {
   usage: "check-task <config-file> [--error count] [--warn count]",
   about: "Checks the configuration file of the task",
   flags: [
     { name: "error", short: "e", kind: "int", fallback: "10", about: "how many errors to list at most" },
     { name: "warn", short: "w", kind: "int", fallback: "10", about: "how many warnings to list at most" },
+    accept,
+    { ...removeMeta, about: "check the task as `start-task --remove-meta` would start it" },
     startTime,
   ],
   run: async (context) => {
     if (context.args.length !== 1) wrongUse();
     const file = context.args[0] as string;
     const task = await withTlsContents(context.world, await fileText(context.world, file), file);
-    const request = { task, file, errCnt: context.flag("error"), warnCnt: context.flag("warn"), startTime: context.flag("start-time") };
+    const request = {
+      task,
+      file,
+      errCnt: context.flag("error"),
+      warnCnt: context.flag("warn"),
+      startTime: context.flag("start-time"),
+      removeMeta: context.flag("remove-meta") === "true",
+      accept: context.list("accept"),
+    };
     context.answer("CheckTask", await context.call("CheckTask", request));
   },
 };
@@ -41,11 +63,7 @@ export const checkTask: Command = {
 export const startTask: Command = {
   usage: "start-task [-s source ...] [--remove-meta] <config-file>",
   about: "Starts a task as defined in the configuration file",
-  flags: [
-    { name: "remove-meta", kind: "bool", about: "drop what an earlier task of this name left in the target's meta schema" },
-    startTime,
-    until,
-  ],
+  flags: [accept, removeMeta, startTime, until],
   run: async (context) => {
     if (context.args.length !== 1) wrongUse();
     const file = context.args[0] as string;
@@ -58,6 +76,7 @@ export const startTask: Command = {
       until: context.flag("until"),
       removeMeta: context.flag("remove-meta") === "true",
       startTime: context.flag("start-time"),
+      accept: context.list("accept"),
     };
     context.answer("StartTask", await context.call("StartTask", request));
   },
@@ -67,6 +86,7 @@ export const updateTask: Command = {
   usage: "update-task [-s source ...] [--dry-run] [--no-history] [--until end] <config-file>",
   about: "Changes a task while it runs",
   flags: [
+    accept,
     { name: "dry-run", kind: "bool", about: "print what would change, and change nothing" },
     { name: "no-history", kind: "bool", about: "do not copy the existing rows of added or rerouted tables" },
     until,
@@ -82,6 +102,7 @@ export const updateTask: Command = {
       dryRun: context.flag("dry-run") === "true",
       noHistory: context.flag("no-history") === "true",
       until: context.flag("until"),
+      accept: context.list("accept"),
     };
     context.answer("UpdateTask", await context.call("UpdateTask", request));
   },

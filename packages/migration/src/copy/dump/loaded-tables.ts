@@ -150,7 +150,7 @@ async function readDefinitions({ config, folder, files, target, flavor, warnOfFi
     throw dmErrors.loadRun([], new Error(`the task's block-allow-list has none of the tables in ${folder.path}`));
   const schemas = new Set(files.values().flatMap((file) => ("schema" in file ? [file.schema] : [])));
   // Replication warns of each table that the dump lacks.
-  const unmatched = config.mode === "load" ? unmatchedDoEntries(config, [...schemas], found) : [];
+  const unmatched = config.mode === "load" ? unmatchedDoEntries(config, [...schemas], found).map(({ text }) => text) : [];
   if (unmatched.length > 0) await warnOfFile("metadata", `belongs to a dump that lacks a part of the task: ${unmatched.join("; ")}`);
   return found;
 }

@@ -16,6 +16,8 @@ export interface CutoverRequest {
   readonly waitReadOnly: boolean;
   readonly allowSkipped: boolean;
   readonly allowExtra: boolean;
+  /** Blocking findings that are intended, besides those of the task file. */
+  readonly accept: readonly string[];
   readonly hasHook: boolean;
   readonly timeoutMs: number;
 }
@@ -31,6 +33,7 @@ export const requestDefaults: CutoverRequest = {
   waitReadOnly: false,
   allowSkipped: false,
   allowExtra: false,
+  accept: [],
   hasHook: false,
   timeoutMs: 0,
 };

@@ -61,15 +61,16 @@ export async function startMigration(startServer = startMariadb, enableGtid = fa
     target,
     master,
     workers,
+    ask,
     dmctl,
     shows,
     /** With the task's own file, changed by `edit`. */
     updateTask: (edit = (text: string) => text, options = {}) => ask(master, "UpdateTask", { task: edit(task), inPlace: true, ...options }),
-    startTask: (edit: (text: string) => string) => ask(master, "StartTask", { task: edit(task) }),
-    readSourceAs: (user: string) =>
+    startTask: (edit: (text: string) => string, options = {}) => ask(master, "StartTask", { task: edit(task), ...options }),
+    readSourceAs: (user: string, password = "") =>
       ask(master, "OperateSource", {
         op: "UpdateSource",
-        config: [sourceFile({ host: source.host, port: source.port, user, password: "" })],
+        config: [sourceFile({ host: source.host, port: source.port, user, password })],
       }),
     untilEqual: () =>
       eventually("both sides are equal", async () => {

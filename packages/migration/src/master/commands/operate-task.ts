@@ -7,7 +7,7 @@ import { type SchedulerState, sourcesOfTask, workerOf } from "../core/scheduler.
 import { recordOrigins } from "../record-origins.ts";
 import { answering, list, noSignal, text } from "../request.ts";
 import type { MasterService, ServiceContext } from "../service-context.ts";
-import { subtasksOf } from "../stored-configs.ts";
+import { byTarget, clusterSubtasks, subtasksOf } from "../stored-configs.ts";
 import type { WorkerQuestions } from "../worker-questions.ts";
 
 export function operateTaskCommands(context: ServiceContext, questions: WorkerQuestions): Pick<MasterService, "OperateTask"> {
@@ -30,9 +30,18 @@ export function operateTaskCommands(context: ServiceContext, questions: WorkerQu
           const resting = op === "Pause" ? stopped : [];
           const operated = sources.filter((source) => !disabled.includes(source) && !resting.includes(source));
           const stage = op === "Pause" ? "Paused" : op === "Resume" ? "Running" : op === "Stop" ? "Stopped" : null;
+          const remarks: string[] = [];
           if (op === "Resume") {
             const starting = operated.filter((source) => stopped.includes(source));
-            const subtasks = subtasksOf(leader.state, task, starting, (password) => context.cipher.decrypt(password));
+            const decrypt = (password: string) => context.cipher.decrypt(password);
+            const subtasks = subtasksOf(leader.state, task, starting, decrypt);
+            // This is the start of a task that was only created, and the servers may have changed since.
+            for (const group of byTarget(subtasks)) {
+              const others = clusterSubtasks(leader.state, decrypt, task);
+              const check = await context.parts.checkTask(group, { errorCount: 10, warnCount: 10, startTime: "", ...others, signal });
+              if (!check.passed) return { result: false, msg: check.text, sources: [] };
+              if (check.report.summary.warning > 0) remarks.push(check.text);
+            }
             await recordOrigins(context, subtasks, signal);
           }
           if (stage !== null) await leader.apply({ kind: "setStage", task, sources: operated, stage });
@@ -40,7 +49,7 @@ export function operateTaskCommands(context: ServiceContext, questions: WorkerQu
           else return { result: false, msg: dmErrors.stageInvalid([op]).message, sources: [] };
           return {
             result: true,
-            msg: "",
+            msg: remarks.join("\n"),
             sources: await Promise.all(
               sources.map(async (source) => {
                 if (operated.includes(source)) return waitForStage(leader, task, source, op, signal);

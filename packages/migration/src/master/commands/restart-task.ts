@@ -1,6 +1,5 @@
 /** Starts a stored task anew, from another position or without its checkpoints. The sources that do not start stay stopped. */
 
-import type { SubtaskConfig } from "../../config/subtask-config.ts";
 import { dmErrors } from "../../errors.ts";
 import { sourcesOfTask } from "../core/scheduler.ts";
 import { expectShards } from "../expect-shards.ts";
@@ -8,7 +7,7 @@ import type { Leader } from "../leader.ts";
 import { recordOrigins } from "../record-origins.ts";
 import { answering, latched, list, startArguments, taskError, text } from "../request.ts";
 import type { MasterService, ServiceContext } from "../service-context.ts";
-import { chosen, clusterSubtasks, foreignSource, subtasksOf } from "../stored-configs.ts";
+import { byTarget, chosen, clusterSubtasks, foreignSource, subtasksOf } from "../stored-configs.ts";
 import type { WorkerQuestions } from "../worker-questions.ts";
 
 export function restartTaskCommands(
@@ -65,10 +64,4 @@ export function restartTaskCommands(
       taskError,
     ),
   };
-}
-
-/** With `start-task -s`, each source may have been given a target of its own. */
-function byTarget(subtasks: readonly SubtaskConfig[]) {
-  const groups = Map.groupBy(subtasks, ({ to, metaSchema }) => JSON.stringify([to.host, to.port, metaSchema]));
-  return [...groups.values()] as [SubtaskConfig, ...SubtaskConfig[]][];
 }

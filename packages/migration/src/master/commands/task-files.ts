@@ -1,10 +1,12 @@
 /** The commands that take a task file: `start-task`, `update-task` and `check-task`. */
 
 import type { Message } from "@skein/rpc";
+import type { CheckOutcome } from "../../check/check-task.ts";
 import { type AdmittedTask, admitTask } from "../../config/admit-task.ts";
 import { subtaskToToml } from "../../config/stored.ts";
 import type { SubtaskConfig } from "../../config/subtask-config.ts";
 import { dmErrors } from "../../errors.ts";
+import { blockingNames, checkedAccept } from "../../findings.ts";
 import { checkUntil } from "../../live/check-until.ts";
 import { withUntil } from "../../live/core/until.ts";
 import { updateInPlace } from "../../live/update-task.ts";
@@ -14,7 +16,7 @@ import type { Leader } from "../leader.ts";
 import { recordOrigins } from "../record-origins.ts";
 import { refuseCutOver } from "../refuse-cut-over.ts";
 import { answering, checkedStartTime, latched, list, startArguments, taskError, text } from "../request.ts";
-import type { MasterService, ServiceContext } from "../service-context.ts";
+import type { MasterParts, MasterService, ServiceContext } from "../service-context.ts";
 import { chosen, clusterSubtasks, foreignSource, sourcesOf, subtasksOf } from "../stored-configs.ts";
 import type { WorkerQuestions } from "../worker-questions.ts";
 
@@ -25,10 +27,14 @@ export function taskFileCommands(
 ): Pick<MasterService, "StartTask" | "UpdateTask" | "CheckTask"> {
   const { cipher, parts } = context;
   const { ask, waitForStage } = questions;
-  const admit = (leader: Leader, request: Message) => {
+  const admit = (leader: Leader, request: Message): AdmittedTask => {
     const file = text(request, "file");
     const options = { decrypt: (password: string) => cipher.decrypt(password), ...(file === "" ? {} : { file }) };
-    return admitTask(text(request, "task"), sourcesOf(leader.state), options);
+    const { task, stored, ready } = admitTask(text(request, "task"), sourcesOf(leader.state), options);
+    const flags = checkedAccept(list(request, "accept"));
+    const accepting = (each: SubtaskConfig) =>
+      flags.length === 0 ? each : { ...each, accept: [...new Set([...(each.accept ?? []), ...flags])] };
+    return { task, stored: stored.map(accepting), ready: ready.map(accepting) };
   };
   /** For a task that exists. Its file has no key for `--until` or for what a cutover has told a way back, which must stay. */
   const admitAgain = (leader: Leader, request: Message): AdmittedTask => {
@@ -42,6 +48,22 @@ export function taskFileCommands(
     return { ...admitted, stored: admitted.stored.map(completed), ready: admitted.ready.map(completed) };
   };
   const subtasksIn = (leader: Leader) => clusterSubtasks(leader.state, (password) => cipher.decrypt(password));
+  /** What blocks the task already must not refuse an update, which may mend or accept a part of it. */
+  const bringsBlocking = async (
+    leader: Leader,
+    after: readonly SubtaskConfig[],
+    check: CheckOutcome,
+    options: Parameters<MasterParts["checkTask"]>[1],
+  ) => {
+    const [{ name, mode, accept }] = after as [SubtaskConfig];
+    const present = subtasksOf(leader.state, name, sourcesOfTask(leader.state, name), (password) => cipher.decrypt(password));
+    // After a cutover back, the file still has the task's first mode.
+    const before = await parts.checkTask(
+      present.map((each) => ({ ...each, mode, accept: [] })),
+      options,
+    );
+    return !new Set(blockingNames(check.findings, accept)).isSubsetOf(new Set(blockingNames(before.findings)));
+  };
 
   return {
     StartTask: answering(
@@ -61,7 +83,9 @@ export function taskFileCommands(
           if (request["isImport"] === true && !removesMeta) await refuseCutOver(context.world, clear, signal);
           const others = subtasksIn(leader);
           const check = await parts.checkTask(clear, { errorCount: 10, warnCount: 10, startTime, removesMeta, ...others, signal });
-          if (!check.passed) return { result: false, msg: "", sources: [], checkResult: check.text };
+          // What blocks depends on how the task is started, so that of a created one is left to the check at its start.
+          const isRefused = request["createOnly"] === true ? check.report.summary.failed > 0 : !check.passed;
+          if (isRefused) return { result: false, msg: "", sources: [], checkResult: check.text };
           for (const each of withUntil(clear, text(request, "until"))) await checkUntil(context.world, each, signal);
           const present = sourcesOfTask(leader.state, task.name);
           if (removesMeta) {
@@ -99,14 +123,10 @@ export function taskFileCommands(
         const leader = await context.leader();
         const { task, stored, ready } = admitAgain(leader, request);
         const { subtasks, unknown } = chosen(stored, list(request, "sources"));
-        const check = await parts.checkTask(ready, {
-          errorCount: 10,
-          warnCount: 10,
-          startTime: "",
-          ...subtasksIn(leader),
-          signal,
-        });
-        if (!check.passed) return { result: false, msg: "", sources: [], checkResult: check.text };
+        const options = { errorCount: 10, warnCount: 10, startTime: "", ...subtasksIn(leader), signal };
+        const check = await parts.checkTask(ready, options);
+        if (!check.passed && (check.report.summary.failed > 0 || (await bringsBlocking(leader, ready, check, options))))
+          return { result: false, msg: "", sources: [], checkResult: check.text };
         const sources = unknown.map(foreignSource);
         if (request["inPlace"] === true) {
           const update = () => updateInPlace({ context, questions, leader, signal }, { task, stored, ready }, request);
@@ -143,6 +163,7 @@ export function taskFileCommands(
           errorCount: count("errCnt"),
           warnCount: count("warnCnt"),
           startTime: checkedStartTime(request),
+          removesMeta: request["removeMeta"] === true || task.shape["remove-meta"],
           ...subtasksIn(leader),
           signal,
         });

@@ -27,12 +27,20 @@ export function noteOmissions(
     for (const name of table.name === "" ? tables.seenIn(table.schema).names : [])
       if (tables.isWanted(table.schema, name)) omissions.note({ schema: table.schema, name }, "dropped");
   }
+  for (const table of undoneTables(options, outline, logged, isInstructed)) omissions.note(table, "definition");
   // Filters go by a table's name, but the rows that they have kept follow the table.
   for (const { from, to } of moves) {
     for (const cause of omissions.causesOf(from)) if (cause !== "dropped") omissions.note(to, cause);
     if (isMeantToKeepRows(from) && !isMeantToKeepRows(to)) omissions.note(to, "inherited");
   }
   return kept.filter(({ name }) => name !== "");
+}
+
+/** The migrated tables whose definitions the statement has changed only in the source, or in another way. */
+function undoneTables({ tables }: DdlHandlerOptions, outline: StatementOutline, logged: LoggedDdl, isInstructed: boolean): PlaceName[] {
+  if (!/^(?:create|alter|drop|rename) (?:table|index)$/.test(outline.what)) return [];
+  const named = concernedNames(outline, logged.event.schema).filter(({ schema, name }) => tables.isWanted(schema, name));
+  return named.length > 0 && (isInstructed || !logged.isLetPass()) ? named : [];
 }
 
 /** By `keyOfPlace`: those that no table has after the statement, unless a route gives the new name the same target. */

@@ -8,8 +8,10 @@ import { forwardTaskOf } from "../../config/way-back-names.ts";
 import { whereOf } from "../../copy/core/extra-args.ts";
 import { endpointOf } from "../../endpoint.ts";
 import type { EventFilter } from "../../filter/core/event-filter.ts";
+import { differenceNames } from "../../findings.ts";
 import type { SourceShards } from "../../shard/source-shards.ts";
 import type { SyncStatus } from "../../unit.ts";
+import type { Omissions } from "../omissions.ts";
 import { WrittenRows } from "../rows/core/written-rows.ts";
 import type { SourceLink } from "../source-link.ts";
 import type { Tables } from "../tables/tables.ts";
@@ -28,6 +30,7 @@ export interface GuardedRun
   readonly link: SourceLink;
   readonly flavor: "mysql" | "mariadb";
   readonly tables: Tables;
+  readonly omissions: Pick<Omissions, "redefined">;
   readonly shards: SourceShards | null;
   /** Null if rows are not to be compared. */
   readonly altered: ComparisonQueue | null;
@@ -45,6 +48,7 @@ export class Guards {
   readonly #task: { readonly world: World; readonly log: Logger; readonly config: SubtaskConfig };
   #rows: RowGuard | null = null;
   #synced: SyncedGuard | null = null;
+  #omissions: GuardedRun["omissions"] | null = null;
 
   constructor(world: World, log: Logger, config: SubtaskConfig) {
     const warnings = new RowWarnings(log, config);
@@ -56,9 +60,10 @@ export class Guards {
     this.filters = checksFilters ? new FilterGuard({ world, log, source, warnings }) : null;
   }
 
-  status(): Pick<SyncStatus, "warnings" | "uncomparedTables"> {
+  status(): Pick<SyncStatus, "warnings" | "excused" | "uncomparedTables"> {
     const unsampled = this.#rows === null ? [] : this.#rows.waiting;
-    return this.definitions.status(unsampled && [...unsampled, ...(this.filters?.waiting ?? [])]);
+    const excused = differenceNames(this.#omissions?.redefined ?? []);
+    return { ...this.definitions.status(unsampled && [...unsampled, ...(this.filters?.waiting ?? [])]), excused };
   }
 
   /** Before a status says `synced`. */
@@ -78,6 +83,7 @@ export class Guards {
     const synced = new SyncedGuard({ ...this.#task, router, sequences: replicated, myisam, hasApplied });
     this.#rows = rows;
     this.#synced = synced;
+    this.#omissions = run.omissions;
     return [
       (signal) => definitions.watch(this.#replication(run), signal),
       (signal) => watchReplicas({ clock: world.clock, log, source: run.link, target, warnings }, signal),
