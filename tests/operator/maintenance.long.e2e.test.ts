@@ -94,7 +94,10 @@ test("a DM cluster is deployed with TLS and its user's own rules and receivers",
   await expect.poll(() => amtool(a, "alert query --receiver night"), patiently).toContain("Always");
   await amtool(a, "silence add --comment=gossiped Always");
   await expect.poll(() => amtool(b, "silence query"), patiently).toContain("gossiped");
-  const [ca] = control.certificatesOf("dm", "safe");
-  const stranger = await hosts.world.processes.run("curl", ["-sS", "--noproxy", "*", "--cacert", ca, `https://${a}:9093/api/v2/silences`]);
-  expect([stranger.stdout, stranger.stderr]).toEqual(["", expect.stringMatching(/certificate|reset/)]);
+  const [ca, cert, key] = control.certificatesOf("dm", "safe");
+  const status = async (...flags: string[]) => {
+    const args = ["-so/dev/null", "-w%{http_code}", "--noproxy", "*", "--cacert", ca, ...flags, `https://${a}:9093/api/v2/silences`];
+    return (await hosts.world.processes.run("curl", args)).stdout;
+  };
+  expect([await status("--cert", cert, "--key", key), await status()]).toEqual(["200", "000"]);
 });
