@@ -2,34 +2,21 @@
 import { join } from "node:path";
 import { freePort, nodeWorld } from "@skein/base";
 import { compareSchemas } from "@skein/cli";
-import { checkoutFolder, openSql, startMariadb } from "@skein/servers";
+import { openSql, startMariadb } from "@skein/servers";
 import { expect, onTestFinished, test } from "vitest";
 import { createProcessCluster, type Process } from "../../packages/migration/src/testing/processes.ts";
-import { build, inCache, once, toolchain } from "../clients/stock-client.ts";
+import { unpackRelease } from "../support/old-release.ts";
 
 const world = nodeWorld();
-const release = "f872291";
 const patienceMs = 120_000;
-
-/** Returns its `bin` folder, or null in a checkout without that history. */
-async function unpackRelease(): Promise<string | null> {
-  const [folder, archive] = [inCache(release), inCache(`${release}.tar`)];
-  await world.disk.makeFolder(folder);
-  const git = await toolchain(world, "git", "git");
-  if ((await world.processes.run(git, ["archive", "-o", archive, release], { cwd: checkoutFolder })).code !== 0) return null;
-  await build(world, "version 0.1.0", "tar", ["-xf", archive], folder);
-  const install = ["install", "--no-save", "--omit=dev", "--no-audit", "--no-fund"];
-  const npm = await toolchain(world, "npm", "npm");
-  await once(world, release, join(folder, "package-lock.json"), () => build(world, "version 0.1.0", npm, install, folder));
-  return join(folder, "bin");
-}
 
 test.for(["master", "worker"] as const)(
   "a task loses nothing if the %s is upgraded first",
   { timeout: 900_000 },
   async (first, { skip }) => {
-    const oldBin = await unpackRelease();
-    if (oldBin === null) return skip("the checkout lacks the history of version 0.1.0");
+    const release = await unpackRelease(world, "0.1.0", "--omit=dev");
+    if (release === null) return skip("the checkout lacks the history of version 0.1.0");
+    const oldBin = join(release, "bin");
     const cluster = createProcessCluster(world);
     onTestFinished(() => cluster.end());
     await using source = await startMariadb(world);

@@ -7,6 +7,8 @@ import { checkoutFolder } from "@skein/servers";
 import { startTestHosts, type TestHosts } from "./hosts/test-hosts.ts";
 
 export interface CommandOptions {
+  /** In place of the checkout's `bin/tiup`. */
+  readonly program?: string;
   readonly input?: string;
   readonly env?: Readonly<Record<string, string>>;
   /** Sends the signal once the output matches. */
@@ -16,6 +18,7 @@ export interface CommandOptions {
 export interface ControlMachine extends AsyncDisposable {
   readonly hosts: TestHosts;
   readonly home: string;
+  readonly mirror: string;
   readonly oldVersion: string;
   readonly newVersion: string;
   /** Runs `tiup LINE` in the hosts' scratch folder. `output` has both streams. */
@@ -43,8 +46,8 @@ export async function startControlMachine(hostCount: number): Promise<ControlMac
   const mirror = await testMirror();
   const { folder, world } = hosts;
   const home = join(folder, "tiup");
-  const attempt: ControlMachine["attempt"] = async (line, { input = "", env, kill } = {}) => {
-    const child = world.processes.spawn(join(checkoutFolder, "bin/tiup"), splitWords(line) ?? [line], {
+  const attempt: ControlMachine["attempt"] = async (line, { program = join(checkoutFolder, "bin/tiup"), input = "", env, kill } = {}) => {
+    const child = world.processes.spawn(program, splitWords(line) ?? [line], {
       cwd: folder,
       env: { TIUP_HOME: home, TIUP_MIRRORS: mirror.folder, ...env },
     });
@@ -76,6 +79,7 @@ export async function startControlMachine(hostCount: number): Promise<ControlMac
   return {
     hosts,
     home,
+    mirror: mirror.folder,
     oldVersion: mirror.versions[0],
     newVersion: mirror.versions[1],
     attempt,

@@ -88,7 +88,7 @@ test.each([
   ["clean prod --dry-run", "say what to delete"],
   ["clean prod --all --ignore-node typo", "typo"],
   ["clean prod --all --ignore-role=", "--ignore-role is empty"],
-  ["tls prod enable", "code=80112"],
+  ["tls prod disable --pause --clean-certificate", "still needs the certificates"],
   ["tls prod disable --reload-certificate", "cannot be used with disable"],
 ])("refuses %s", async (line, part) => {
   expect(await tiup(line)).toEqual(outcome(1, part));

@@ -21,6 +21,7 @@ export async function loadRenderInputs(
 ): Promise<RenderInputs> {
   const { disk } = world;
   const instances = instancesOf(cluster.meta.topology);
+  const { enable_tls, tls_transition } = cluster.meta.topology.global;
   const load = async <T>(key: string, read: (path: string) => Promise<T>) => {
     const loaded = new Map<string, T>();
     for (const path of new Set(instances.flatMap((instance) => textOf(instance, key) ?? [])))
@@ -31,7 +32,7 @@ export async function loadRenderInputs(
     files: await load("config_file", (path) => readText(disk, path)),
     rules: await load("rule_dir", (path) => readFolder(disk, path, ".rules.yml")),
     dashboards: await load("dashboard_dir", (path) => readFolder(disk, path, ".json")),
-    certificates: cluster.meta.topology.global.enable_tls ? await provideCertificates(world, cluster, instances, options) : new Map(),
+    certificates: enable_tls || tls_transition ? await provideCertificates(world, cluster, instances, options) : new Map(),
     viewerPassword: (await readIfPresent(disk, viewerPasswordFileOf(cluster)))?.trim() || undefined,
   };
 }

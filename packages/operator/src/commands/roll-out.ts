@@ -1,7 +1,7 @@
-/** What upgrade, patch and reload share. */
+/** What upgrade, patch, reload and tls share. */
 import { type Flag, parseDuration } from "@skein/base";
 import { operationErrors } from "../errors/operation-errors.ts";
-import { forced } from "../plan/plan.ts";
+import { forced, type Plan } from "../plan/plan.ts";
 import { isCoordinator } from "../plan/roles.ts";
 import { type Change, planRollout, type Rollout } from "../plan/rolling.ts";
 import type { Cluster } from "../run/cluster-store.ts";
@@ -26,6 +26,17 @@ export function hookFlags(event: "upgrade" | "restart"): Flag[] {
 }
 
 export async function rollOut(context: Context, cluster: Cluster, change: Change, success: string): Promise<void> {
+  const isForced = context.flags.bool("force");
+  const plan = await prepareRollout(context, cluster, change, { movesLeaders: !isForced });
+  await carryOutReversibly(context, cluster, isForced ? forced(plan) : plan, { success });
+}
+
+export async function prepareRollout(
+  context: Context,
+  cluster: Cluster,
+  change: Change,
+  options: Pick<Rollout, "movesLeaders">,
+): Promise<Plan> {
   const { flags } = context;
   const hooks = hooksOf(flags);
   const stopped = new Set((await surveyHosts(context, cluster, change.instances)).flatMap((host) => host.stopped));
@@ -33,17 +44,16 @@ export async function rollOut(context: Context, cluster: Cluster, change: Change
   if (flags.bool("offline") && running[0] !== undefined) throw operationErrors.stillRunning([`${running[0].role} ${running[0].id}`]);
   if (!flags.bool("offline") && stopped.size > 0)
     context.output.warn(`Warning: these instances are stopped and will stay stopped: ${[...stopped].join(", ")}`);
-  const plan = planRollout({
+  return planRollout({
     ...change,
+    ...options,
     meta: cluster.meta,
     stopped,
     hooks,
     // The leader only affects the order, and the change may be the repair for a cluster that has none.
     leader: running.some(isCoordinator) ? await findLeader(context, cluster).catch(() => undefined) : undefined,
     checksConfig: !flags.bool("ignore-config-check"),
-    movesLeaders: !flags.bool("force"),
   });
-  await carryOutReversibly(context, cluster, flags.bool("force") ? forced(plan) : plan, { success });
 }
 
 function hooksOf(flags: Flags): Rollout["hooks"] {

@@ -3,6 +3,7 @@ import { operationErrors } from "../errors/operation-errors.ts";
 import { compareVersions, normalizeVersion } from "../home/version.ts";
 import { groupsOf } from "../plan/plan.ts";
 import { saveMetaStage } from "../plan/save.ts";
+import { opennessOf } from "../plan/tls.ts";
 import { withFields } from "../topology/change.ts";
 import { exportersOf, instancesOf, isExporter, versionOf } from "../topology/instances.ts";
 import type { Topology } from "../topology/types.ts";
@@ -53,7 +54,7 @@ export const upgradeCommand: Command = {
       renderer: await rendererOf(context, { ...cluster, meta }),
       conclusion: [saveMetaStage(meta, { kind: "drop-patches" })],
     };
-    await rollOut(context, cluster, change, `Upgraded cluster \`${name}\` successfully`);
+    await rollOut(context, cluster, change, [`Upgraded cluster \`${name}\` successfully`, ...opennessOf(name, topology)].join("\n"));
   },
 };
 

@@ -93,6 +93,11 @@ export const operationErrors = {
     (file: string, problem: string) => `cannot use ${file} as a patch: ${problem}`,
     "Pack the files as a .tar.gz with the layout of the instance's bin directory.",
   ),
+  cannotSwitchTls: error(
+    80330,
+    (problem: string, command: string) => `TLS cannot be switched before \`${command}\`: ${problem}`,
+    "Run that command, then repeat this one. Nothing was changed.",
+  ),
   unexpected: error(80323, () => "the command failed", "Run `audit` to see how far it got."),
   rootHasPassword: error(
     80324,

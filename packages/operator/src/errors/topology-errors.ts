@@ -75,10 +75,4 @@ export const topologyErrors = {
     message: (name: string, folder: string) => `the name ${name} is taken: ${folder} exists`,
     workaround: "Choose another name. If the folder is left from a deployment that was rolled back, delete it.",
   }),
-  severalPds: define({
-    ...operator,
-    code: 80112,
-    message: (count: string) => `TLS can be switched only with one placement driver, and the cluster has ${count}`,
-    workaround: "Scale in to one placement driver, switch TLS, then scale out again.",
-  }),
 } as const;

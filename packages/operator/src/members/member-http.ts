@@ -92,7 +92,8 @@ async function send(world: World, address: string, asked: MemberRequest, options
   cleanup.defer(() => socket.destroy());
   if (asked.grpcMessage !== undefined) return await unlessAborted(callGrpc(socket, address, asked.path, asked.grpcMessage), signal);
   const response = new Promise<IncomingMessage>((resolve, reject) => {
-    const headers = { host: address, "content-type": "application/json" };
+    // Members refuse a name that they do not advertise, such as their `manage_host`.
+    const headers = { host: asked.plain ? address : "localhost", "content-type": "application/json" };
     request({ method: asked.method, path: asked.path, headers, createConnection: () => socket }, resolve)
       .on("error", reject)
       .end(JSON.stringify(asked.body));

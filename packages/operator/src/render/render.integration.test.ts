@@ -33,7 +33,7 @@ function deploy(kind: Kind, file: Table, global: Table = {}, inputs = noInputs) 
     for (const dir of directoriesOf(instance)) mkdirSync(dir, { recursive: true });
     for (const { path, content, mode } of renderer.files(instance, { join: members })) write(path, content, mode);
     for (const [path, content] of Object.entries(packaged)) write(join(deployDir, path), content);
-    write(`${deployDir}/bin/${entryOf(role)}`, '#!/bin/sh\nprintf "%s\\n" "$@" > args', 0o755);
+    write(`${deployDir}/bin/${entryOf(role)}`, '#!/bin/sh\nprintf "%s\\n" "$@" > args; [ ! -e help ] || cat help', 0o755);
     execFileSync(`${deployDir}/scripts/run_${role}.sh`);
     return { deployDir, read, args: read("args").trimEnd().split("\n"), unit: renderer.unit(instance) };
   };
@@ -61,7 +61,7 @@ test("names, paths and settings reach a master as they were written", () => {
     "--config=conf/dm-master.toml",
     `--log-file=${deployDir}/log/dm-master.log`,
   ]);
-  expect(parseToml(read("conf/dm-master.toml"), "")).toEqual({ a: { kept: awkward, replaced: 2 }, "trusted-network": true });
+  expect(parseToml(read("conf/dm-master.toml"), "")).toEqual({ a: { kept: awkward, replaced: 2 } });
   expect(run("dm-master", {}, instances.slice(0, 1)).args).toEqual(args.with(6, "--join=a:8261"));
 });
 
@@ -74,6 +74,23 @@ test("a user unit has no account, and an instance's limits override the global o
     "CPUQuota=50%",
     "WantedBy=default.target",
   ]);
+});
+
+test.each([
+  ["dm", "dm-worker", { master_servers: hostA, worker_servers: hostA }],
+  ["cluster", "tikv", { pd_servers: hostA, tikv_servers: hostA }],
+] as const)("in a %s cluster on a trusted network, %s is told so only if it knows the flag", (kind, role, file) => {
+  const { run } = deploy(kind, file, { trusted_network: true });
+  const old = run(role, { help: "  -config" });
+  expect(old.args.join() + old.read(`conf/${role}.toml`)).not.toContain("trusted");
+  expect(run(role, { help: "  -config\n  -trusted-network" }).args).toEqual([...old.args, "--trusted-network"]);
+});
+
+test("a cluster on loopback without TLS keeps its peer port there", () => {
+  const { run } = deploy("dm", { master_servers: [{ host: "127.0.0.1" }] }, { enable_tls: false });
+  const { args } = run("dm-master", { help: "-trusted-network" });
+  expect(args).toContain("--peer-urls=http://127.0.0.1:8291");
+  expect(args).not.toContain("--trusted-network");
 });
 
 test("Prometheus scrapes the cluster's members and gets only their rules", () => {

@@ -82,6 +82,11 @@ export function configCheckOf({ role, deployDir }: Instance): string | undefined
   return check === undefined ? undefined : `(cd ${quote(deployDir)} && bin/${check})`;
 }
 
+/** A shell line that fails unless the installed program takes the flag. */
+export function flagProbeOf({ role, deployDir }: Instance, flag: string): string {
+  return `[[ $(${quote(`${deployDir}/bin/${entryOf(role)}`)} --help 2>&1) == *-${flag}* ]]`;
+}
+
 /** The program's path in its package. */
 export function entryOf(role: Role): string | undefined {
   return isForeign(role) ? undefined : programs[role].entry;
@@ -93,10 +98,13 @@ function certificateFiles(instance: Instance, { certificates }: RenderInputs): R
   return texts ? (["ca", "cert", "key"] as const).map((part) => ({ path: paths[part], content: texts[part], mode: privateMode })) : [];
 }
 
-function runScript({ role, deployDir, logDir, spec }: Instance, entry: string, launch: Launch): string {
+function runScript(instance: Instance, entry: string, launch: Launch): string {
+  const { role, deployDir, logDir, spec } = instance;
+  const { flagIfKnown } = launch;
   const log = (suffix: string) => quote(`${logDir}/${role}${suffix}.log`);
   const binding = flags({ cpunodebind: spec.numa_node, membind: spec.numa_node, physcpubind: spec.numa_cores });
   const command = [...(spec.numa_node === undefined ? [] : ["numactl", ...binding]), `bin/${entry}`, ...launch.args];
+  const words = [...command.map(quoteArgument), ...(flagIfKnown === undefined ? [] : ['"$@"'])];
   return [
     "#!/bin/bash",
     generatedNotice,
@@ -105,7 +113,8 @@ function runScript({ role, deployDir, logDir, spec }: Instance, entry: string, l
     `mkdir -p ${quote(logDir)}`,
     launch.writesOwnLog ? `exec >> ${log("_stdout")} 2>> ${log("_stderr")}` : `exec >> ${log("")} 2>&1`,
     ...(launch.prepare ?? []),
-    `exec ${command.map(quoteArgument).join(" \\\n    ")}\n`,
+    ...(flagIfKnown === undefined ? [] : [`if ${flagProbeOf(instance, flagIfKnown)}; then set -- --${flagIfKnown}; fi`]),
+    `exec ${words.join(" \\\n    ")}\n`,
   ].join("\n");
 }
 

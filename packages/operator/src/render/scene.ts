@@ -42,6 +42,8 @@ export interface Scene {
 export interface Launch {
   /** Unquoted. */
   readonly args: readonly string[];
+  /** A flag that only newer programs take. The run script asks the installed one, because a version's name does not tell its age. */
+  readonly flagIfKnown?: string;
   /** By path below the deploy directory. */
   readonly files?: Texts;
   /** Shell lines that run first, in the deploy directory. */

@@ -27,14 +27,6 @@ export const tlsSettings = {
   tidb: ["security.cluster-ssl-ca", "security.cluster-ssl-cert", "security.cluster-ssl-key"],
 } as const;
 
-/** The SQL server has none: its status port shows only what anyone may read. */
-const trustSettings: Partial<Record<Role, string>> = {
-  "dm-master": "trusted-network",
-  "dm-worker": "trusted-network",
-  pd: "security.trusted-network",
-  tikv: "security.trusted-network",
-};
-
 export function hasTlsSettings(role: Role): role is keyof typeof tlsSettings {
   return Object.hasOwn(tlsSettings, role);
 }
@@ -117,8 +109,10 @@ function member(scene: Scene, instance: Instance, args: readonly string[], joinA
   const { topology } = scene;
   const running = scene.join.filter(({ role }) => role === instance.role);
   const founders = scene.all(instance.role).map((each) => `${each.name}=${peerUrlOf(topology, each)}`);
+  // Without either setting the cluster is on loopback, and nothing else would keep other machines from its peer port.
+  const peerHost = topology.global.enable_tls || topology.global.trusted_network ? listenHost(scene, instance) : instance.host;
   const membership = flags({
-    "peer-urls": urlOf(topology, listenAddress(scene, instance, instance.spec.peer_port)),
+    "peer-urls": urlOf(topology, addressOf(peerHost, instance.spec.peer_port as number)),
     "advertise-peer-urls": peerUrlOf(topology, instance),
     "data-dir": instance.dataDirs[0],
     ...(running.length > 0 ? { join: running.map(joinAddress).join(",") } : { "initial-cluster": founders.join(",") }),
@@ -132,14 +126,16 @@ function server({ topology }: Scene, instance: Instance, args: readonly string[]
   const role = instance.role as keyof typeof tlsSettings;
   const [ca, cert, key] = tlsSettings[role];
   const paths = tlsPathsOf(instance);
-  const tls = topology.global.enable_tls ? { [ca]: paths.ca, [cert]: paths.cert, [key]: paths.key } : {};
-  const trustKey = topology.global.trusted_network ? trustSettings[role] : undefined;
-  const trust = trustKey === undefined ? {} : { [trustKey]: true };
-  const settings = mergeSettings(topology.server_configs[sections[role].component], instance.spec.config, own, tls, trust);
+  const { enable_tls, tls_transition, trusted_network } = topology.global;
+  const tls = enable_tls || tls_transition ? { [ca]: paths.ca, [cert]: paths.cert, [key]: paths.key } : {};
+  const transition = tls_transition ? { "tls-transition": enable_tls ? "prefer" : "allow" } : {};
+  const settings = mergeSettings(topology.server_configs[sections[role].component], instance.spec.config, own, tls);
   const config = `conf/${role}.toml`;
   return {
-    args: [...args, ...flags({ config, "log-file": `${instance.logDir}/${role}.log` })],
+    args: [...args, ...flags({ ...transition, config, "log-file": `${instance.logDir}/${role}.log` })],
     files: { [config]: generatedNotice + stringifyToml(settings) },
     writesOwnLog: true,
+    // The SQL server has no such flag: its status port shows only what anyone may read.
+    ...(trusted_network && role !== "tidb" && { flagIfKnown: "trusted-network" }),
   };
 }

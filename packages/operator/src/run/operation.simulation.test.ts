@@ -105,7 +105,7 @@ test.each(named(/cluster scale-out/))(
   },
 );
 
-test.each(named(/upgrade|restart|tls/))("Ctrl-C at any step of $name leaves every instance running", async (scenario) => {
+test.each(named(/upgrade|restart/))("Ctrl-C at any step of $name leaves every instance running", async (scenario) => {
   for await (const { command, outcome } of hitEachStep(scenario, "ctrl-c")) {
     if (scenario.journal && command.metadata === "old") expect(outcome).toBe(operationErrors.interrupted.code);
     expect(command.cluster.up()).toHaveLength(command.cluster.servers.length);

@@ -9,7 +9,6 @@ import { planDestroy, planPrune, planScaleIn } from "../plan/removal.ts";
 import { isMonitor, isStore } from "../plan/roles.ts";
 import { planRollout } from "../plan/rolling.ts";
 import { planBoot, planRestart, planStart, planStop } from "../plan/services.ts";
-import { planTlsSwitch } from "../plan/tls.ts";
 import { noInputs } from "../render/render.ts";
 import { instancesOf } from "../topology/instances.ts";
 import type { Instance, Meta } from "../topology/types.ts";
@@ -98,7 +97,6 @@ function storeCommands(meta: Meta): Commands {
       after: (one) => (isTombstone(one) ? absent : relisted(one)),
     },
     clean: { plan: [...planStop(topology, all), cleaning], after: () => ({ ...stopped, hasData: false }), interruptsService: true },
-    tls: { plan: planTlsSwitch(meta, rendererOf(meta)), journal: "whole", after: () => ({ config: "new" }), interruptsService: true },
     rename: { plan: planMonitorRestart(topology, rendererOf(meta), all.filter(isMonitor), []), after: relisted },
   };
 }

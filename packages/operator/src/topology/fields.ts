@@ -78,6 +78,7 @@ export const globalFields: Fields = {
   ssh_type: withDefault("builtin", word("SSH client", ["builtin", "system", "none"])),
   enable_tls: flag("Encrypt traffic and require client certificates; on unless trusted_network is"),
   trusted_network: flag("Run without TLS, and let everyone who reaches a port control the cluster"),
+  tls_transition: hidden(flag("Set while TLS is being switched")),
   listen_host,
   deploy_dir: withDefault("deploy", text("Parent of the deploy directories; a relative one is in the user's home", remotePath)),
   data_dir: withDefault("data", text("Parent of the data directories; a relative one is under each deploy_dir", remotePath)),

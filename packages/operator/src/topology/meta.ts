@@ -5,6 +5,7 @@ import { topologyErrors } from "../errors/topology-errors.ts";
 import { completeTopology } from "./defaults.ts";
 import { record, required, text } from "./field.ts";
 import { fileFields, sections } from "./fields.ts";
+import { isLoopbackOnly } from "./instances.ts";
 import { Problems, reportingAs } from "./problems.ts";
 import { readFields } from "./read-fields.ts";
 import type { Kind, Meta, Table, Topology } from "./types.ts";
@@ -21,9 +22,15 @@ export function parseMeta(kind: Kind, yaml: string, file: string): Meta {
     const problems = new Problems(openYaml(yaml, file));
     const content = readFields({ problems, isLenient: true }, fields, problems.document.value, "");
     problems.throwIfAny();
-    const topology = completeTopology(kind, content.topology as Table);
+    const topology = withStatedTrust(completeTopology(kind, content.topology as Table));
     return { user: (content.user ?? topology.global.user) as string, version: content[versionKeys[kind]] as string, topology };
   });
+}
+
+/** Before version 0.3.0, a cluster without TLS served everyone without saying so. Its members could not work together otherwise. */
+function withStatedTrust(topology: Topology): Topology {
+  const { global } = topology;
+  return global.enable_tls || isLoopbackOnly(topology) ? topology : { ...topology, global: { ...global, trusted_network: true } };
 }
 
 export function formatMeta({ user, version, topology }: Meta): string {

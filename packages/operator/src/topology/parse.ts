@@ -37,6 +37,8 @@ export function parseScaleOut(existing: Topology, text: string, file: string, op
     const part = completeTopology(existing.kind, { ...content, global: existing.global });
     if (part.servers.length === 0) problems.add("", "has no instances to add");
     const servers = [...existing.servers, ...part.servers];
+    if (!existing.global.enable_tls && !existing.global.trusted_network && !isLoopbackOnly(part))
+      problems.add("", "has another machine, but the cluster has no TLS and serves only its own; run `tls <cluster-name> enable` first");
     report(problems, part, newViolations(existing, { ...existing, servers }, options));
     const merged = {
       ...existing,

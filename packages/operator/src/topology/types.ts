@@ -36,6 +36,7 @@ export interface GlobalOptions {
   readonly ssh_type: "builtin" | "system" | "none";
   readonly enable_tls?: boolean;
   readonly trusted_network?: boolean;
+  readonly tls_transition?: boolean;
   readonly listen_host?: string;
   readonly deploy_dir: string;
   readonly data_dir: string;

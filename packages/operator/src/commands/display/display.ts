@@ -3,6 +3,7 @@ import { unlessAborted } from "@skein/base";
 import type { MemberHttp } from "../../members/member-http.ts";
 import { createStatusReader, findStrayWorkers } from "../../members/status.ts";
 import { groupsOf, hostKeyOf } from "../../plan/plan.ts";
+import { opennessOf } from "../../plan/tls.ts";
 import { mustRun } from "../../remote/host.ts";
 import type { Cluster } from "../../run/cluster-store.ts";
 import { reasonOf } from "../../run/failure.ts";
@@ -62,6 +63,7 @@ async function display(context: Context): Promise<void> {
     ...problems,
     ...seen.flatMap((each) => warningsOf(meta, each)),
     ...strays,
+    ...opennessOf(cluster.name, meta.topology),
     ...(await pendingWork(context, cluster, rows)),
   ];
   const summary = summaryOf(cluster, rows);
