@@ -104,6 +104,7 @@ export {
   logLevels,
   silentLogger,
 } from "./logger.ts";
+export { checkFolderFormat, checkFormat, markFolderFormat, newerFormat, storedFormats } from "./stored-format.ts";
 export { isAbort, TaskGroup } from "./task-group.ts";
 export { type TimeLimit, timeLimit } from "./time-limit.ts";
 export { ownTurnOf, turnOf } from "./turn.ts";

@@ -30,4 +30,5 @@ export {
   type WatchOptions,
 } from "./metastore.ts";
 export { type MetastoreLocation, openMetastore } from "./open-metastore.ts";
+export { checkRecordFormat } from "./record-format.ts";
 export { openSession, type Session } from "./session.ts";

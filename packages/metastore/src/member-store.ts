@@ -1,11 +1,13 @@
 /**
  * Opens a member's metadata: a local file for a single member, or a supervised etcd for one that has ever been in a cluster.
  *
+ *   <data-dir>/FORMAT             the format of all files here
  *   <data-dir>/metastore.sqlite   alone
  *   <data-dir>/member/, etcd.log  with others
  *   <data-dir>/join               what the cluster that it joined had answered, until etcd has read it
  */
-import { causeText, freePort, type World } from "@skein/base";
+
+import { causeText, freePort, markFolderFormat, newerFormat, type World } from "@skein/base";
 import { outgoingTls, requiresCertificate, type ServerTls } from "@skein/rpc";
 import { metastoreErrors } from "./errors.ts";
 import { type EtcdCluster, initialClusterOf, openEtcdCluster } from "./etcd/etcd-cluster.ts";
@@ -13,6 +15,7 @@ import type { EtcdConnectionOptions } from "./etcd/etcd-connection.ts";
 import { type EtcdMember, startEtcdMember } from "./etcd/etcd-member.ts";
 import type { Metastore } from "./metastore.ts";
 import { openMetastore } from "./open-metastore.ts";
+import { checkRecordFormat, markRecordFormat } from "./record-format.ts";
 
 /** A member's identity, data folder and peers. URLs are `http://host:port`. */
 export interface MemberStoreOptions {
@@ -64,12 +67,24 @@ const joinTriesMax = 20;
 const startTimeoutMs = 120_000;
 const etcdMissing = "etcd is not on the PATH; on Debian, run as root: apt-get update && apt-get install etcd-server";
 
-/** Rejects with the errors of the options, and those of `openMetastore`. */
+/** Rejects with `newerFormat`, the errors of the options, and those of `openMetastore`. */
 export async function openMemberStore(world: World, options: MemberStoreOptions): Promise<MemberStore> {
   const { dataDir, operationsMax, requestBytesMax, tls } = options;
-  await world.disk.makeFolder(dataDir, { mode: 0o700 }).catch((error: unknown) => {
-    throw metastoreErrors.folderFailed([dataDir], error);
-  });
+  try {
+    await world.disk.makeFolder(dataDir, { mode: 0o700 });
+    await markFolderFormat(world.disk, "metadata folder", dataDir);
+  } catch (error) {
+    throw newerFormat.is(error) ? error : metastoreErrors.folderFailed([dataDir], error);
+  }
+  const marked = async (store: Metastore) => {
+    try {
+      await markRecordFormat(world, store, `in ${dataDir}`, options.signal);
+      return store;
+    } catch (error) {
+      await store.close();
+      throw error;
+    }
+  };
   const names = options.initialCluster.split(",").filter((entry) => entry !== "");
   const hasData = (await world.disk.stat(`${dataDir}/member/wal`)) !== null;
   const joinText = await readText(world, `${dataDir}/join`);
@@ -83,7 +98,7 @@ export async function openMemberStore(world: World, options: MemberStoreOptions)
       operationsMax,
       requestBytesMax,
     });
-    return memberStore(store, null, null);
+    return memberStore(await marked(store), null, null);
   }
   // etcd cannot tell this machine from others, and whoever reaches its peer port can rewrite the metadata.
   const exposed = options.peerUrls.find((url) => !isLoopback(url) && (tls === null || !url.startsWith("https:")));
@@ -126,10 +141,10 @@ export async function openMemberStore(world: World, options: MemberStoreOptions)
     await member.waitHealthy({ timeoutMs: startTimeoutMs, ...(options.signal === undefined ? {} : { signal: options.signal }) });
     if (hasData) await refreshPeerUrls(world, etcd, options);
     const store = await openMetastore(world, { kind: "etcd", ...etcd, operationsMax, requestBytesMax });
-    return memberStore(store, openEtcdCluster(world, etcd), member);
+    return memberStore(await marked(store), openEtcdCluster(world, etcd), member);
   } catch (error) {
     await member.stop();
-    throw metastoreErrors.memberRemoved.is(error) ? error : options.errors.startFailed(error);
+    throw metastoreErrors.memberRemoved.is(error) || newerFormat.is(error) ? error : options.errors.startFailed(error);
   }
 }
 
@@ -166,10 +181,12 @@ async function joinCluster(world: World, options: MemberStoreOptions): Promise<s
   const tls = outgoingTls(options.tls?.files);
   const { joinFailed, takenText, unfinishedText } = options.errors;
   using cluster = openEtcdCluster(world, { endpoints: options.join, ...(tls && { tls }) });
+  await using records = await openMetastore(world, { kind: "etcd", endpoints: options.join, ...(tls && { tls }) });
   for (let tries = 1; ; tries++) {
     let problem: string | null = null;
     try {
       const members = await cluster.members();
+      await checkRecordFormat(records, `at ${options.join.join(",")}`);
       const unfinished = members.filter((member) => member.name === "");
       if (members.some((member) => member.name === name)) problem = takenText;
       else if (!unfinished.every((member) => member.peerUrls.some((url) => advertisePeerUrls.includes(url)))) problem = unfinishedText;
@@ -180,6 +197,7 @@ async function joinCluster(world: World, options: MemberStoreOptions): Promise<s
         return initialClusterOf(all, { id: added.id, name });
       }
     } catch (error) {
+      if (newerFormat.is(error)) throw error;
       // Members that have just started refuse until they have been connected for some seconds. A member that began alone keeps its
       // metadata in a file: it has no cluster to join, and refuses always.
       if (tries >= joinTriesMax || /unimplemented/i.test(causeText(error))) throw joinFailed(causeText(error), error);

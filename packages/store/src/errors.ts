@@ -49,11 +49,6 @@ export const storeErrors = {
     (path: string, found: string) => `the folder ${path} does not belong to this store: it holds ${found}`,
     "Use an empty folder. Data folders of upstream TiKV cannot be opened; copy their data through a client.",
   ),
-  newerDataDir: server(
-    72304,
-    (path: string, format: number, known: number) => `the data folder ${path} has format ${format}, this version reads up to ${known}`,
-    "Start the version that wrote it, or a newer one.",
-  ),
   ttlChanged: server(
     72305,
     (path: string, now: string) => `the data folder ${path} was made with storage.enable-ttl = ${now}`,

@@ -12,6 +12,15 @@ export const processErrors = {
     workaround:
       "Please check that this user may read and write there and that the disk has space, or configure another path. Then start the process again.",
   }),
+  newerFormat: define({
+    code: 72304,
+    class: "process",
+    scope: "internal",
+    level: "high",
+    message: (kind: string, place: string, found: string, known: number) =>
+      `the ${kind} ${place} has format ${found}, this version reads up to ${known}`,
+    workaround: "Start the version that wrote it, or a newer one.",
+  }),
 };
 
 /** Gives a code to a file system's error that nothing has explained on its way up. Other errors stay as they are. */

@@ -77,7 +77,7 @@ export function makeSubtasks(
 }
 
 export function withSource(task: TaskPart, source: SourceConfig, decrypt: (text: string) => string = (text) => text): SubtaskConfig {
-  // A task that version 0.1.0 or TiDB DM has stored holds the source's rules already.
+  // A rule that both the task and its source have is listed once.
   const held = new Set(task.filters.map((rule) => JSON.stringify(rule)));
   return Object.freeze({
     ...task,

@@ -8,7 +8,6 @@ import type { Server, Servers } from "../compare/servers.ts";
 import type { SubtaskConfig } from "../config/subtask-config.ts";
 import { tableKind } from "../copy/core/row-rules.ts";
 import { selectionOf } from "../filter/core/table-selection.ts";
-import { hasRows } from "../live/servers.ts";
 import type { NameFolding } from "../sync/ddl/server-defaults.ts";
 import { createCheckpointTables, dropMetaTables, metaTable, metaTableOptions, textLiteral } from "../target/core/meta-tables.ts";
 
@@ -61,8 +60,7 @@ export async function setStructuresAside(
 export async function startFromStructures({ pool }: Server, config: SubtaskConfig, signal: AbortSignal): Promise<void> {
   const { metaSchema, name, sourceId, meta } = config;
   for (const sql of dropMetaTables(config, ["omission", "switch_structure"])) await pool.execute(sql, signal);
-  // Without them, as after a switch by an earlier version, the worker infers the structures.
-  if (meta === null || !(await hasRows(pool, asideTable(config), signal))) return;
+  if (meta === null) return;
   for (const sql of createCheckpointTables(metaSchema, name)) await pool.execute(sql, signal);
   const place = [textLiteral(sourceId), textLiteral(meta.binlogName), meta.binlogPos, textLiteral(meta.binlogGtid), 0];
   await pool.execute(

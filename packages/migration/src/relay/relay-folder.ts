@@ -1,6 +1,6 @@
 /** A relay log on disk: `server-uuid.index`, and the subfolders that it lists. */
 import { join } from "node:path";
-import { Semaphore, type World } from "@skein/base";
+import { markFolderFormat, Semaphore, type World } from "@skein/base";
 import { firstOffset } from "@skein/mysql";
 import type { RelayFile } from "./core/purge.ts";
 import { binlogsIn, Segment } from "./segment.ts";
@@ -25,6 +25,7 @@ export class RelayFolder {
     const holder = await textIfThere(world, join(base, "source-id"));
     const path = holder === "" || holder === source ? base : `${base}@${encodeURIComponent(source)}`;
     await world.disk.makeFolder(path);
+    await markFolderFormat(world.disk, "relay log", path);
     if (holder === "") await world.disk.writeFileAtomic(join(path, "source-id"), source);
     const folder = new RelayFolder(world, path);
     folder.#names = (await textIfThere(world, join(path, indexName))).match(/^[\w-]+\.\d+$/gm) ?? [];

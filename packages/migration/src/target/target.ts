@@ -24,7 +24,7 @@ import { seriesOf } from "./core/series.ts";
 import { strictMode } from "./core/strictness.ts";
 import { type DdlSession, executeDdl, forAllNodes, prepareDdlSession } from "./execute-ddl.ts";
 import { Fence } from "./fence.ts";
-import { missingMetaSchema } from "./meta-schema.ts";
+import { checkMetaFormat, missingMetaSchema } from "./meta-schema.ts";
 import { isSkeinServer } from "./skein-server.ts";
 import { KillCounts, KillWatch, type OnAnswers } from "./swallowed-kills.ts";
 import { codedTargetError, StatementFailure, UnknownOutcome } from "./target-errors.ts";
@@ -133,6 +133,7 @@ export async function openTarget(world: World, config: TargetConfig, options: Ta
   const target = new FencedTarget(world, config, options, control);
   try {
     await target.ensure(await missingMetaSchema(target, config.metaSchema, options.signal), options.signal);
+    await checkMetaFormat(target, config.metaSchema, config.task, options.signal);
     await target.ensure(createFenceTables(config.metaSchema, config.task), options.signal);
     if (target.isTiDB) target.collations = new Set((await target.query("SHOW COLLATION", options.signal)).rows.map(([name]) => name ?? ""));
     else if (config.collations !== undefined) target.collations = new Set(config.collations);

@@ -10,8 +10,8 @@
  * W2 Sources that were taken away are stopped before new ones are started.
  */
 
-import { isAbort, type Logger, TaskGroup, unlessAborted, type World } from "@skein/base";
-import { follow, type Metastore, openMetastore, openSession, textOf } from "@skein/metastore";
+import { isAbort, type Logger, newerFormat, TaskGroup, unlessAborted, type World } from "@skein/base";
+import { checkRecordFormat, follow, type Metastore, openMetastore, openSession, textOf } from "@skein/metastore";
 import { createRpcClient, createServer, isRpcError, outgoingTls, type RpcServer, type ServerTls } from "@skein/rpc";
 import { createPasswordCipher, type PasswordCipher } from "../config/crypto.ts";
 import { dbConfigOf, type SourceConfig } from "../config/source-config.ts";
@@ -166,9 +166,10 @@ class WorkerProcess implements Worker {
     const store = await this.#store;
     while (!signal.aborted) {
       try {
+        await unlessAborted(checkRecordFormat(store, `at ${this.#options.join.join(",")}`), signal);
         await this.#underLease(store, signal);
       } catch (error) {
-        if (isAbort(error, signal) && signal.aborted) throw error;
+        if (newerFormat.is(error) || (isAbort(error, signal) && signal.aborted)) throw error;
         this.#log.warn("cannot acquire or renew the lease; retrying", { error });
       }
       await this.#world.clock.sleep(1000, signal);

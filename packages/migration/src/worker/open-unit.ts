@@ -15,9 +15,11 @@ import { codedTargetError, isMissingTable } from "../target/target-errors.ts";
 import type { Unit } from "../unit.ts";
 import type { StepKind } from "./core/subtask.ts";
 import type { FirstStep, OpenUnit, SyncControl, UnitContext } from "./unit-context.ts";
+import { upgradeMeta } from "./upgrade-meta.ts";
 
 export const openUnit: OpenUnit = async (step: StepKind, context: UnitContext) => {
   const { world, config, worker, subtasks } = context;
+  if (step !== "dump") await upgradeMeta(context);
   const supervisor = new Supervisor(world, config);
   const pace = supervisor.throttle?.pace;
   switch (step) {

@@ -1,6 +1,8 @@
 /** The frame of every command of `tiup dm` and `tiup cluster`: audit entry, lock, error report and exit code. */
+
 import { builtFrom, type World } from "@skein/base";
 import { operationErrors } from "../errors/operation-errors.ts";
+import { markTiupFolder } from "../home/files.ts";
 import { type Environment, storageFolder } from "../home/home.ts";
 import { type AuditLog, openAudit } from "../records/audit.ts";
 import { lockCluster } from "../records/cluster-lock.ts";
@@ -37,6 +39,7 @@ export async function runOperator(kind: Kind, argv: readonly string[], around: S
       stdout.write(invocation.flags.bool("version") ? `tiup ${kind} (Skein ${builtFrom().commit})\n` : invocation.help);
       return 0;
     }
+    await markTiupFolder(world.disk, storageFolder(env, kind));
     await using audit = await openAudit(world, storageFolder(env, kind), ["tiup", kind, ...argv], env["TIUP_AUDIT_ID"]);
     await invoke(kind, invocation, around, audit).catch((thrown: unknown) => {
       const error = signal.aborted && thrown === signal.reason ? operationErrors.interrupted([]) : asCoded(thrown);

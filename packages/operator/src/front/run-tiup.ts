@@ -1,8 +1,10 @@
 /** `tiup`: runs one of its own commands or a component, reports errors, and keeps the history. */
+
 import {
   builtFrom,
   CommandLineError,
   causeText,
+  checkFolderFormat,
   flagList,
   flagText,
   helpText,
@@ -14,6 +16,7 @@ import {
   usageText,
 } from "@skein/base";
 import { tiupErrors } from "../errors/tiup-errors.ts";
+import { markTiupFolder } from "../home/files.ts";
 import { appendHistory } from "../home/history.ts";
 import { withoutPassword } from "../mirror/core/address.ts";
 import { normalizeAddress } from "../mirror/source.ts";
@@ -83,6 +86,7 @@ export async function runTiup(session: Session, argv: readonly string[]): Promis
   let code: number;
   try {
     const invocation = parseInvocation(argv);
+    if (invocation.word !== undefined) await checkFolderFormat(world.disk, "tiup folder", tiupHome(env));
     word = invocation.word;
     code = await dispatch(session, invocation);
   } catch (error) {
@@ -93,9 +97,12 @@ export async function runTiup(session: Session, argv: readonly string[]): Promis
   }
   if (word === undefined) return code;
   const entry = { time, command: ["tiup", ...maskSecrets(word, argv)].join(" "), exit_code: code };
-  await appendHistory(world.disk, tiupHome(env), entry).catch((error: unknown) =>
-    note(session, `Warning: cannot write the history: ${causeText(error)}`),
-  );
+  try {
+    await markTiupFolder(world.disk, tiupHome(env));
+    await appendHistory(world.disk, tiupHome(env), entry);
+  } catch (error) {
+    note(session, `Warning: cannot write the history: ${causeText(error)}`);
+  }
   return code;
 }
 

@@ -1,7 +1,7 @@
 /** File operations that the home folder and mirrors share. */
 import { createHash } from "node:crypto";
 import { basename, dirname } from "node:path";
-import { type Disk, decodeText, isCodedError, type World } from "@skein/base";
+import { type Disk, decodeText, isCodedError, markFolderFormat, type World } from "@skein/base";
 import { tiupErrors } from "../errors/tiup-errors.ts";
 
 const chunkBytes = 1024 * 1024;
@@ -32,6 +32,16 @@ export async function writeText(disk: Disk, path: string, text: string, mode = 0
     await disk.writeFileAtomic(path, text, { mode });
   } catch (cause) {
     throw tiupErrors.cannotWrite([path], cause);
+  }
+}
+
+/** Creates the home or a component's storage if need be, and marks its format. Throws `newerFormat`. */
+export async function markTiupFolder(disk: Disk, folder: string): Promise<void> {
+  try {
+    await disk.makeFolder(folder, { mode: 0o755 });
+    await markFolderFormat(disk, "tiup folder", folder);
+  } catch (cause) {
+    throw isCodedError(cause) ? cause : tiupErrors.cannotWrite([folder], cause);
   }
 }
 

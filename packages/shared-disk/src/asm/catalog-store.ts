@@ -1,4 +1,4 @@
-import { Semaphore } from "@skein/base";
+import { newerFormat, Semaphore } from "@skein/base";
 import { readRecord, writeRecord } from "../dcr/checked-record.ts";
 import { writeLabel } from "../dcr/disk-label.ts";
 import { type Catalog, megabyte } from "./core/catalog.ts";
@@ -89,7 +89,9 @@ export class CatalogStore {
     catalog.generation++;
     const keys = catalog.disks.filter(({ isFailed }) => !isFailed).map(({ key }) => key);
     try {
-      const results = await Promise.allSettled(keys.map((key) => this.#disks.change(key, (device) => writeRecord(device, place, catalog))));
+      const results = await Promise.allSettled(
+        keys.map((key) => this.#disks.change(key, (device) => writeRecord(device, place, catalog, key))),
+      );
       const written = keys.filter((_, index) => results[index]?.status === "fulfilled");
       if (written.length === 0) throw asmErrors.noCurrentDisk(catalog.name);
       await this.#setCurrent(catalog.name, written);
@@ -107,15 +109,18 @@ export class CatalogStore {
     for (const disk of await this.#disks.scan()) if (disk.label.group === name) await this.assign(disk, "");
   }
 
-  assign({ key, label }: LabeledDisk, group: string): Promise<void> {
+  assign({ key, path, label }: LabeledDisk, group: string): Promise<void> {
     return this.#disks.change(key, async (device) => {
-      await writeRecord(device, place, null);
-      await writeLabel(device, { ...label, group });
+      await writeRecord(device, place, null, path);
+      await writeLabel(device, { ...label, group }, path);
     });
   }
 
   async #readFrom(disks: readonly LabeledDisk[]): Promise<Catalog[]> {
-    const results = await Promise.allSettled(disks.map(({ key }) => this.#disks.use(key, (device) => readRecord<Catalog>(device, place))));
+    const results = await Promise.allSettled(
+      disks.map(({ key, path }) => this.#disks.use(key, (device) => readRecord<Catalog>(device, place, path))),
+    );
+    for (const result of results) if (result.status === "rejected" && newerFormat.is(result.reason)) throw result.reason;
     return results.flatMap((result) => (result.status === "fulfilled" && result.value ? [result.value] : []));
   }
 

@@ -1,4 +1,4 @@
-import { causeText, type DiskFile } from "@skein/base";
+import { causeText, type DiskFile, newerFormat } from "@skein/base";
 import type { Tool } from "../config/tool.ts";
 import { type ClusterConfig, endpointOf } from "../dcr/core/cluster-config.ts";
 import type { DiskLabel } from "../dcr/disk-label.ts";
@@ -71,6 +71,8 @@ export class DataDisks implements AsyncDisposable {
     try {
       return await work(await device);
     } catch (error) {
+      // The disk is intact, and must not lose its place in its group.
+      if (newerFormat.is(error)) throw error;
       if (this.#devices.get(key) === device) await this.#close(key);
       throw new DiskFailure(key, error);
     }

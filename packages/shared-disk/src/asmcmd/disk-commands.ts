@@ -48,7 +48,11 @@ export async function labelDisk(tool: Tool, request: LabelRequest): Promise<void
   if (found.label?.group && !request.isForced) throw dcrErrors.holdsData(path, found.label.group);
   const name = `DMASM${request.name}`;
   await disk.writeHeader(null);
-  await writeLabel(disk.device, { kind, name, version: isOldFormat ? 4099 : 4100, sizeMb, createdMs: tool.world.clock.nowMs(), group: "" });
+  await writeLabel(
+    disk.device,
+    { kind, name, version: isOldFormat ? 4099 : 4100, sizeMb, createdMs: tool.world.clock.nowMs(), group: "" },
+    path,
+  );
   tool.say(`[TRACE]The ASM initialize ${kind === "DATA" ? "asm" : kind.toLowerCase()}disk ${path} to name ${name}`);
 }
 

@@ -20,7 +20,7 @@ const place = { offset: 0, bytes: 128 * 1024 };
 export async function readControl(files: Opener, path: string): Promise<StoredControl> {
   await using file = await files.open(path);
   for (let copy = 0; copy < (file.copyCount ?? 1); copy++) {
-    const control = await readRecord<StoredControl>({ read: (offset, length) => file.read(offset, length, copy) }, place);
+    const control = await readRecord<StoredControl>({ read: (offset, length) => file.read(offset, length, copy) }, place, path);
     if (control !== null) return control;
   }
   throw databaseErrors.badControlFile(path);
@@ -28,7 +28,7 @@ export async function readControl(files: Opener, path: string): Promise<StoredCo
 
 export async function writeControl(files: Opener, path: string, control: StoredControl): Promise<void> {
   await using file = await files.open(path);
-  await writeRecord(file, place, control);
+  await writeRecord(file, place, control, path);
 }
 
 export async function createControl(files: AsmClient, path: string, control: StoredControl): Promise<void> {

@@ -2,8 +2,10 @@
  * A record that survives a torn write, and damage to either of its two copies.
  *
  *   copy: crc32 u32 · length u32 · sequence f64 · payload, padded to whole blocks
+ *
+ * The payload is a JSON object that also names its `format`, or null.
  */
-import { assert, crc32, type DiskFile } from "@skein/base";
+import { assert, checkFormat, crc32, type DiskFile, storedFormats } from "@skein/base";
 import type { Place } from "./core/layout.ts";
 
 export const blockBytes = 4096;
@@ -18,17 +20,27 @@ interface Copy {
   readonly payload: Uint8Array | null;
 }
 
-export async function readRecord<Value>(file: Pick<RecordFile, "read">, place: Place): Promise<Value | null> {
-  const [, { payload }] = await readCopies(file, place);
-  return payload && (JSON.parse(new TextDecoder().decode(payload)) as Value);
+/** Throws `newerFormat`, which names the record's place by `path`. */
+export async function readRecord<Value>(file: Pick<RecordFile, "read">, place: Place, path: string): Promise<Value | null> {
+  const [, newest] = await readCopies(file, place);
+  return valueOf(newest, path) as Value | null;
 }
 
-/** Durable when it returns. The older copy goes first, so one of the two is intact at every moment. */
-export async function writeRecord(file: RecordFile, place: Place, value: unknown): Promise<void> {
-  const payload = new TextEncoder().encode(JSON.stringify(value));
+function valueOf({ payload }: Copy, path: string): object | null {
+  const stored = payload && (JSON.parse(new TextDecoder().decode(payload)) as { readonly format?: number } | null);
+  if (stored === null) return null;
+  const { format, ...value } = stored;
+  checkFormat("shared disk", path, format);
+  return value;
+}
+
+/** Durable when it returns. The older copy goes first, so one of the two is intact at every moment. Throws like `readRecord`. */
+export async function writeRecord(file: RecordFile, place: Place, value: object | null, path: string): Promise<void> {
+  const payload = new TextEncoder().encode(JSON.stringify(value && { ...value, format: storedFormats["shared disk"] }));
   const length = headerBytes + payload.length;
   assert(length <= place.bytes, `a record of ${length} bytes fits its place`);
   const copies = await readCopies(file, place);
+  valueOf(copies[1], path);
   const bytes = new Uint8Array(wholeBlocks(length));
   const view = new DataView(bytes.buffer);
   view.setUint32(4, length, true);

@@ -15,10 +15,10 @@ export interface DiskLabel {
 /** Behind the first megabyte, which partitioning tools overwrite. */
 const place = { offset: 1024 * 1024, bytes: blockBytes };
 
-export function readLabel(file: DiskFile): Promise<DiskLabel | null> {
-  return readRecord(file, place);
+export function readLabel(file: DiskFile, path: string): Promise<DiskLabel | null> {
+  return readRecord(file, place, path);
 }
 
-export function writeLabel(file: DiskFile, label: DiskLabel): Promise<void> {
-  return writeRecord(file, place, label);
+export function writeLabel(file: DiskFile, label: DiskLabel, path: string): Promise<void> {
+  return writeRecord(file, place, label, path);
 }

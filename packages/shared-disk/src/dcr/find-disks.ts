@@ -1,5 +1,7 @@
 /** Lists the disks in folders. A failing path to a disk often hangs rather than fails, and must not hold up the others. */
+
 import { posix } from "node:path";
+import { newerFormat } from "@skein/base";
 import type { Tool } from "../config/tool.ts";
 import { type FoundDisk, inspectDisk } from "./system-disk.ts";
 
@@ -12,6 +14,7 @@ interface Watch {
 interface Patience {
   readonly waitsForData: boolean;
   readonly unknownMs: number;
+  readonly isFirstLook: boolean;
 }
 
 /** After this long, a known disk is taken to be what it was. */
@@ -21,16 +24,22 @@ const hungMs = 10_000;
 /** By process, then by path. */
 const watches = new WeakMap<Tool["world"], Map<string, Watch>>();
 
-/** Leaves out whatever cannot be read as a disk. A data disk that is left out may lose its place in its group, hence `waitsForData`. */
+/**
+ * Leaves out whatever cannot be read as a disk. A data disk that is left out may lose its place in its group, hence `waitsForData`. A disk
+ * of a newer format is refused then, and at a process's first look.
+ */
 export async function findDisks(tool: Tool, folders: readonly string[], { waitsForData = false } = {}): Promise<FoundDisk[]> {
   const list = async (folder: string) => (await tool.world.disk.list(folder).catch(() => [])).map((name) => posix.join(folder, name));
   const paths = new Set((await Promise.all(folders.map(list))).flat());
   const byPath = watches.get(tool.world) ?? new Map<string, Watch>();
   // A running process must not stop for a new disk, unless it needs that disk.
-  const unknownMs = waitsForData || byPath.size === 0 ? hungMs : slowMs;
+  const isFirstLook = byPath.size === 0;
+  const unknownMs = waitsForData || isFirstLook ? hungMs : slowMs;
   watches.set(tool.world, byPath);
   for (const path of paths) if (!byPath.has(path)) byPath.set(path, {});
-  const found = await Promise.all([...paths].map((path) => look(tool, path, byPath.get(path) as Watch, { waitsForData, unknownMs })));
+  const found = await Promise.all(
+    [...paths].map((path) => look(tool, path, byPath.get(path) as Watch, { waitsForData, unknownMs, isFirstLook })),
+  );
   return found.filter((disk) => disk !== undefined);
 }
 
@@ -40,21 +49,34 @@ export function hungDataDisks({ world }: Tool): string[] {
   return [...(watches.get(world) ?? [])].filter(([, watch]) => isHung(watch)).map(([path]) => path);
 }
 
-async function look(tool: Tool, path: string, watch: Watch, { waitsForData, unknownMs }: Patience): Promise<FoundDisk | undefined> {
+async function look(
+  tool: Tool,
+  path: string,
+  watch: Watch,
+  { waitsForData, unknownMs, isFirstLook }: Patience,
+): Promise<FoundDisk | undefined> {
   const { clock } = tool.world;
   const isAwaited = waitsForData && watch.last?.label?.kind === "DATA";
   if (!isAwaited && watch.lateSinceMs !== undefined) return clock.monotonicMs() - watch.lateSinceMs < hungMs ? watch.last : undefined;
   const startMs = clock.monotonicMs();
+  let refusal: Error | undefined;
   const ended = inspectDisk(tool, path).then(
     (disk) => (watch.last = disk),
-    () => (watch.last = undefined),
+    (error: unknown) => {
+      if (newerFormat.is(error)) refusal = error;
+      return (watch.last = undefined);
+    },
   );
-  if (isAwaited) return await ended;
+  const checked = (disk: FoundDisk | undefined) => {
+    if (refusal !== undefined && (isFirstLook || waitsForData)) throw refusal;
+    return disk;
+  };
+  if (isAwaited) return checked(await ended);
   const timeout = Promise.withResolvers<FoundDisk | undefined>();
   const timer = clock.timer(watch.last === undefined ? unknownMs : slowMs, () => {
     watch.lateSinceMs = startMs;
     void ended.then(() => (watch.lateSinceMs = undefined));
     timeout.resolve(watch.last);
   });
-  return await Promise.race([ended, timeout.promise]).finally(() => timer.cancel());
+  return checked(await Promise.race([ended, timeout.promise]).finally(() => timer.cancel()));
 }

@@ -43,7 +43,7 @@ export class SystemDisk implements AsyncDisposable {
   }
 
   label(): Promise<DiskLabel | null> {
-    return readLabel(this.device);
+    return readLabel(this.device, this.path);
   }
 
   async header(): Promise<Header | null> {
@@ -55,11 +55,11 @@ export class SystemDisk implements AsyncDisposable {
   }
 
   read<Value>(place: Place): Promise<Stored<Value> | null> {
-    return readRecord(this.device, place);
+    return readRecord(this.device, place, this.path);
   }
 
   write(place: Place, stored: Stored): Promise<void> {
-    return writeRecord(this.device, place, stored);
+    return writeRecord(this.device, place, stored, this.path);
   }
 
   async [Symbol.asyncDispose](): Promise<void> {

@@ -3,7 +3,7 @@
  *
  *   checksum (4 bytes) · label: checksum (4), id (4), LSN (6) · length (2) · cells
  */
-import type { Random } from "@skein/base";
+import { checkFormat, type Random, storedFormats } from "@skein/base";
 import { pageErrors } from "./errors.ts";
 import { type DataFile, firstIntact, inParallel } from "./files.ts";
 import { type Page, readCells, spacePage, writeCells } from "./page.ts";
@@ -12,6 +12,8 @@ import { blockBytes, isSealed, seal } from "./seal.ts";
 const formatMark = 0x534b_4432;
 const secretStart = 8;
 const secretEnd = 40;
+/** Files from before the mark have 0 there. */
+const formatAt = secretEnd;
 const labelEnd = 18;
 export const pageHeaderBytes = 20;
 const growthPages = 512;
@@ -39,6 +41,7 @@ export class PageFile {
   static async create(file: DataFile, pageBytes: number, random: Random): Promise<PageFile> {
     const header = Buffer.alloc(blockBytes);
     header.writeUInt32LE(pageBytes, 4);
+    header.writeUInt32LE(storedFormats["data file"], formatAt);
     for (let at = secretStart; at < secretEnd; at += 4) header.writeUInt32LE(random.u32(), at);
     const pages = new PageFile(file, header);
     await pages.grow(1);
@@ -49,6 +52,7 @@ export class PageFile {
   static async open(file: DataFile): Promise<PageFile> {
     const header = await firstIntact(file, 0, blockBytes, (block) => (isSealed(block, formatMark) ? block : null));
     if (header === null) throw pageErrors.notADatabase(file.path);
+    checkFormat("data file", file.path, header.value.readUInt32LE(formatAt));
     return new PageFile(file, header.value);
   }
 

@@ -2,9 +2,12 @@
  * Reads and writes the catalog. Every change rewrites the head record, which orders all changes. Every entry is also backed up in the key
  * range of its own id, next to the table's data, so that losing the meta range does not lose the tables.
  */
+
+import { checkFormat, storedFormats } from "@skein/base";
 import { indexSpace, type KeySpace, metaSpace } from "@skein/expression";
 import type { Engine } from "../engine/engine.ts";
 import type { Reader, Transaction } from "../engine/storage.ts";
+import { transact } from "../engine/transact.ts";
 import { type CatalogChange, type CatalogState, primaryKeyId, type Stored } from "./entry.ts";
 import { encodeRecord, readFolder, readRecord, readRecords, recordKey } from "./records.ts";
 
@@ -17,6 +20,7 @@ interface Head {
 export type Backup = Stored | { readonly kind: "removed"; readonly id: number; readonly version: number };
 
 const headKey = `${metaSpace}catalog/head`;
+const formatKey = `${metaSpace}format`;
 const entryFolder = "catalog/entries";
 const idCounter = "catalog";
 const recentChangesMax = 16;
@@ -24,6 +28,14 @@ const recentChangesMax = 16;
 /** The primary key has no entries of its own, which leaves its space free. */
 export const backupSpace = (id: number): KeySpace => indexSpace(id, primaryKeyId);
 const backupKey = (id: number) => `${backupSpace(id)}entry`;
+
+/** Throws `newerFormat`, or marks the database with the current format. The mark covers the catalog, accounts, rows and index keys. */
+export function markDatabaseFormat({ storage }: Engine): Promise<void> {
+  return transact(storage, async (transaction) => {
+    if (!checkFormat("SQL database", "of this cluster", await transaction.snapshot().get(formatKey)))
+      transaction.put(formatKey, String(storedFormats["SQL database"]));
+  });
+}
 
 /** The first of `count` new ids. With a count of 0, the id that will be given next. */
 export async function allocateEntryIds(engine: Engine, state: CatalogState, count: number): Promise<number> {

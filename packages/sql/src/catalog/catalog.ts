@@ -5,7 +5,7 @@ import type { Transaction } from "../engine/storage.ts";
 import { transact } from "../engine/transact.ts";
 import { Bell } from "./bell.ts";
 import { buildSchema } from "./build-schema.ts";
-import { readCatalog, writeCatalog } from "./catalog-store.ts";
+import { markDatabaseFormat, readCatalog, writeCatalog } from "./catalog-store.ts";
 import { type CatalogChange, type CatalogState, emptyCatalog } from "./entry.ts";
 import { catalogErrors } from "./errors.ts";
 import { Hold, type HoldHost } from "./hold.ts";
@@ -86,6 +86,7 @@ class ServerCatalog implements Catalog, HoldHost {
   }
 
   async start(): Promise<void> {
+    await markDatabaseFormat(this.#engine);
     await this.#join();
     this.#tasks.spawn((signal) => this.#follow(signal));
   }

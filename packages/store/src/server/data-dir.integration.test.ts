@@ -1,7 +1,7 @@
 import { chmod, cp, link, mkdir, mkdtemp, readdir, rename, rm, utimes, writeFile } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { dirname, join } from "node:path";
-import { nodeWorld } from "@skein/base";
+import { newerFormat, nodeWorld } from "@skein/base";
 import { afterEach, describe, expect, test } from "vitest";
 import { storeErrors } from "../errors.ts";
 import { explainDenied, openDataDir } from "./data-dir.ts";
@@ -155,7 +155,7 @@ test("a supervisor's files in the folder are tolerated", async () => {
 test("a newer format, and values in another form, are refused", async () => {
   const path = await folder();
   await writeFile(join(path, "STORE"), '{"format":9,"enableTtl":false}');
-  expect(await codeOf(open(path))).toBe(storeErrors.newerDataDir.code);
+  expect(await codeOf(open(path))).toBe(newerFormat.code);
   const other = await folder();
   expect(await codeOf(open(other))).toBe(0);
   expect(await codeOf(open(other, true))).toBe(storeErrors.ttlChanged.code);

@@ -9,7 +9,7 @@
  *   DAMAGED keys that were lost to damage, until the replicas that they belong to are given up: `[["<first>","<last>"]]` in hex
  *   tmp names beside STORE are its own atomic writes
  */
-import { isCodedError, isRecord, type World } from "@skein/base";
+import { checkFormat, isCodedError, isRecord, storedFormats, type World } from "@skein/base";
 import { BufferedEngine, defaultLimits } from "../engine/buffered/buffered-engine.ts";
 import { CachedEngine } from "../engine/cached/cached-engine.ts";
 import { PageCache } from "../engine/cached/page-cache.ts";
@@ -21,7 +21,6 @@ import { failureOf, raftstoreErrors } from "../raftstore/errors.ts";
 import { markRunning, type RunningMark } from "./running-mark.ts";
 import { giveUpSpareRoom } from "./spare-room.ts";
 
-const format = 1;
 const markerName = "STORE";
 const markerBytesMax = 64 * 1024;
 const damagedName = "DAMAGED";
@@ -44,7 +43,7 @@ export interface DataDir extends AsyncDisposable {
   readonly confirmCopy: RunningMark["confirmCopy"];
 }
 
-/** Rejects with `foreignDataDir`, `newerDataDir`, `ttlChanged`, `dataDirLocked`, `dataDamaged` or `badDataDir`. */
+/** Rejects with `foreignDataDir`, `newerFormat`, `ttlChanged`, `dataDirLocked`, `dataDamaged` or `badDataDir`. */
 export async function openDataDir(
   world: World,
   options: {
@@ -62,8 +61,8 @@ export async function openDataDir(
   let damaged: readonly KeySpan[];
   try {
     await world.disk.makeFolder(path);
-    await giveUpSpareRoom(world, path);
     await checkMarker(world, path, enableTtl);
+    await giveUpSpareRoom(world, path);
     damaged = await lookForDamage(world, path, engineFolder, options.repairDamage === true);
   } catch (error) {
     if (isCodedError(error)) throw error;
@@ -139,7 +138,7 @@ async function checkMarker(world: World, path: string, enableTtl: boolean): Prom
     // Files that a supervisor puts beside the data do not make it another store's.
     const foreign = others.filter((name) => !/\.(log|pid|toml|out|err|sock)$/.test(name) && name !== "logs");
     if (foreign.length > 0) throw storeErrors.foreignDataDir([path, foreign.slice(0, 5).join(", ")]);
-    await world.disk.writeFileAtomic(marker, `${JSON.stringify({ format, enableTtl })}\n`);
+    await world.disk.writeFileAtomic(marker, `${JSON.stringify({ format: storedFormats["store folder"], enableTtl })}\n`);
     return;
   }
   const text = new TextDecoder().decode(await world.disk.readFile(marker, { limitBytes: markerBytesMax }));
@@ -150,7 +149,7 @@ async function checkMarker(world: World, path: string, enableTtl: boolean): Prom
     throw storeErrors.foreignDataDir([path, `a file ${markerName} of another kind`]);
   }
   if (typeof parsed.format !== "number") throw storeErrors.foreignDataDir([path, `a file ${markerName} of another kind`]);
-  if (parsed.format > format) throw storeErrors.newerDataDir([path, parsed.format, format]);
+  checkFormat("store folder", path, parsed.format);
   if (parsed.enableTtl !== enableTtl) throw storeErrors.ttlChanged([path, String(parsed.enableTtl)]);
 }
 

@@ -36,7 +36,7 @@ import {
   sourceTable,
 } from "../source/source.ts";
 import { sourceWork } from "../source/source-link.ts";
-import { dataSummary, definitionSummary, dumpFileName, formatMetadata } from "./core/dump-files.ts";
+import { dataSummary, definitionSummary, dumpFileName, formatLine, formatMetadata } from "./core/dump-files.ts";
 import { definitionToDump, refuseChangedTables } from "./dump-changes.ts";
 import type { DumpClaim, DumpWriter } from "./dump-folder.ts";
 import { openDumpFolder } from "./open-dump-folder.ts";
@@ -161,7 +161,7 @@ class DumpUnit implements Unit {
     const afterOtherEngines = snapshot.isExact && this.#hasOtherEngines ? end : undefined;
     const metadata = formatMetadata(started, timeText(clock.nowMs()), { position, after, afterOtherEngines, landmark });
     const sizes = (await folder.list()) ?? new Map<string, number>();
-    await claim.finish(`${metadata}${definitionSummary(sizes)}\n${dataSummary(sizes)}\n`);
+    await claim.finish(`${metadata}${formatLine}\n${definitionSummary(sizes)}\n${dataSummary(sizes)}\n`);
   }
 
   /** The snapshot's lock waits for running statements, which may alter tables or create some that the list lacks. */

@@ -1,12 +1,14 @@
 /** Ties a load to the dump that it began with: offsets and the binlog position mean nothing in another one. */
+
 import { createHash } from "node:crypto";
+import { checkFormat } from "@skein/base";
 import { dmErrors } from "../../errors.ts";
 import { hasRows } from "../../live/servers.ts";
 import { metaTableOptions, textLiteral, textOf } from "../../target/core/meta-tables.ts";
 import type { Target } from "../../target/target.ts";
 import { isMissingTable } from "../../target/target-errors.ts";
 import { saveAll } from "../copy-store.ts";
-import { changesSinceBegun, type FileDoubt, missingData } from "./core/dump-files.ts";
+import { changesSinceBegun, type FileDoubt, formatMarkOf, missingData } from "./core/dump-files.ts";
 import { type DumpFolder, listDump, readWhole } from "./dump-folder.ts";
 
 const metadataBytesMax = 16 * 1024 * 1024;
@@ -24,6 +26,7 @@ export async function openLoadedDump(folder: DumpFolder): Promise<LoadedDump> {
   const read = () => readWhole(folder, "metadata", metadataBytesMax);
   await listDump(folder);
   const metadata = await read();
+  checkFormat("dump", folder.path, formatMarkOf(metadata.toString()));
   return {
     folder,
     metadata,

@@ -59,7 +59,7 @@ export async function readLandmark(
   return { owner: await logOwner(connection, signal), file: low.file, sizeBytes: low.offset, createdSeconds: 0, galera };
 }
 
-/** @param landmark of the server on which the copy began; unknown if an earlier version began it */
+/** @param landmark of the server on which the copy began; unknown if it began as the load of another tool's dump */
 export function createAdmission(run: CopyRun, begin: Position, landmark: Landmark | undefined): Admission {
   const servers = new WeakMap<Connection, string>();
   let isAlone = true;

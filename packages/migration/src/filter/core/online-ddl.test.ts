@@ -49,7 +49,7 @@ describe("a run of a tool", () => {
   test("outlives a restart; a swap without what was saved is 36046", () => {
     const online = new OnlineDdl(tables, []);
     online.restore({ ghostSchema: "s", ghostTable: "_t_gho", ddls: ["x"] });
-    expect(["_t_gho", "_t_ghc", "_t_old"].map((name) => online.isToolTable("s", name))).toEqual([true, true, false]);
+    expect(["_t_gho", "_t_ghc", "_t_old"].map((name) => online.isToolTable("s", name))).toEqual([true, false, false]);
     expect(online.handle(swap)).toMatchObject({ kind: "execute", ddls: ["x"] });
     expect(() => new OnlineDdl(tables, []).handle(swap)).toThrow("[code=36046:");
   });

@@ -126,10 +126,7 @@ export class OnlineDdl {
   /** Whether a tool made this table, in a run that was seen. */
   isToolTable(schema: string, table: string): boolean {
     const record = this.#records.get(keyOf(schema, table));
-    if (record !== undefined) return !record.isGuess;
-    // Older releases kept a record of the shadow alone; gh-ost's changelog keeps getting rows.
-    const { kind, realTable } = this.#tables.classify(table);
-    return kind === "trash" && table.endsWith("_ghc") && this.hasShadow(schema, realTable);
+    return record !== undefined && !record.isGuess;
   }
 
   /** The first half of a tool's swap: the real table makes room for the shadow. Tools may add a time or underscores to the old name. */

@@ -3,20 +3,21 @@ import type { OnlineDdl, OnlineDdlRecord } from "../../filter/core/online-ddl.ts
 import { textLiteral, textOf } from "../../target/core/meta-tables.ts";
 import type { Target } from "../../target/target.ts";
 
-export async function loadOnline(target: Target, online: OnlineDdl, signal: AbortSignal): Promise<void> {
+export async function storedOnline(target: Target, signal: AbortSignal): Promise<OnlineDdlRecord[]> {
   const { rows } = await target.query(
     `SELECT ghost_schema, ghost_table, ddls FROM ${target.metaTable("onlineddl")} WHERE id = ${textLiteral(target.sourceId)}`,
     signal,
   );
-  for (const [schema, table, ddls] of rows) {
-    const parsed: unknown = JSON.parse(textOf(ddls ?? "{}"));
-    online.restore({
-      ddls: [],
-      ...(parsed as Partial<OnlineDdlRecord>),
-      ghostSchema: textOf(schema ?? ""),
-      ghostTable: textOf(table ?? ""),
-    });
-  }
+  return rows.map(([schema, table, ddls]) => ({
+    ddls: [],
+    ...(JSON.parse(textOf(ddls ?? "{}")) as Partial<OnlineDdlRecord>),
+    ghostSchema: textOf(schema ?? ""),
+    ghostTable: textOf(table ?? ""),
+  }));
+}
+
+export async function loadOnline(target: Target, online: OnlineDdl, signal: AbortSignal): Promise<void> {
+  for (const record of await storedOnline(target, signal)) online.restore(record);
 }
 
 export async function saveOnline(target: Target, record: OnlineDdlRecord, isForgotten: boolean, signal: AbortSignal): Promise<void> {

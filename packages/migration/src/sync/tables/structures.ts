@@ -62,8 +62,6 @@ export function placesOf({ global, tables }: Checkpoint, order: LogOrder): Table
   const places = new TablePlaces(order);
   for (const { schema, table, position, rowsEvent, gtid, changes } of tables) {
     const place = { position, rowsEvent, gtid, changes };
-    // Earlier versions wrote no GTID, and no server into the checkpoint: with a server in it, such a place was passed long ago.
-    if (gtid === null && order.by === "gtid" && global?.server !== null) continue;
     if (global !== null && isAhead(place, global.position, order)) places.note(keyOf(schema, table), place);
   }
   return places;

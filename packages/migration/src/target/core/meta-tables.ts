@@ -35,6 +35,7 @@ export const metaTableSuffixes = [
   "switch_structure",
   "shard_group",
   "shard_source",
+  "meta_format",
 ] as const;
 
 /** For a table of the meta schema, which may hold migrated tables too, and those of other tasks. */
@@ -64,12 +65,14 @@ export function metaTable(metaSchema: string, task: string, suffix: string): str
 export const nameLengthMax = 64;
 
 /** A long task name leaves no room for some suffixes, and a server refuses even to look for such a table. */
+export const fitsNameLimit = (task: string, suffix: string): boolean => Array.from(`${task}_${suffix}`).length <= nameLengthMax;
+
 export function dropMetaTables(
   { metaSchema, name }: { readonly metaSchema: string; readonly name: string },
   kept: readonly (typeof metaTableSuffixes)[number][] = [],
 ): string[] {
   return metaTableSuffixes
-    .filter((suffix) => !kept.includes(suffix) && Array.from(`${name}_${suffix}`).length <= nameLengthMax)
+    .filter((suffix) => !kept.includes(suffix) && fitsNameLimit(name, suffix))
     .map((suffix) => `DROP TABLE IF EXISTS ${metaTable(metaSchema, name, suffix)}`);
 }
 
@@ -79,6 +82,15 @@ export function createMetaSchema(metaSchema: string): string {
 
 /** The target's default engine may not be transactional, and its default row format may not allow long keys. */
 export const metaTableOptions = "ENGINE=InnoDB ROW_FORMAT=DYNAMIC DEFAULT CHARSET=utf8mb4 COLLATE=utf8mb4_bin";
+
+/** A row for each source. It is written once the source's records are in that format. */
+export function createFormatTable(metaSchema: string, task: string): string {
+  return `CREATE TABLE IF NOT EXISTS ${metaTable(metaSchema, task, "meta_format")} (
+  \`id\` varchar(64) NOT NULL,
+  \`format\` int unsigned NOT NULL,
+  PRIMARY KEY (\`id\`)
+) ${metaTableOptions}`;
+}
 
 export function createFenceTables(metaSchema: string, task: string): string[] {
   return [

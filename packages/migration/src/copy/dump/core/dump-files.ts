@@ -6,6 +6,7 @@
  *   {db}.{table}-schema.sql            CREATE TABLE
  *   {db}.{table}.{9 digits}{4}.sql     INSERT statements: number of the chunk, and of the file in it
  */
+import { storedFormats } from "@skein/base";
 import { type GtidSet, type Position, parseGtidSet } from "@skein/mysql";
 import type { Landmark } from "../../../target/checkpoint-store.ts";
 
@@ -65,6 +66,11 @@ export function withoutViews(names: readonly string[]): string[] {
   const placeholders = new Set(names.flatMap((name) => (name.endsWith("-schema-view.sql") ? name.replace(/-view\.sql$/, ".sql") : [])));
   return names.filter((name) => !placeholders.has(name));
 }
+
+/** The line of `metadata` that marks the dump's format. Other tools write none. */
+export const formatLine = `Skein format: ${storedFormats.dump}`;
+
+export const formatMarkOf = (metadata: string): string | undefined => /^Skein format:(.*)$/m.exec(metadata)?.[1];
 
 const dataLine = /^Data files: \d+ with \d+ bytes$/m;
 

@@ -127,7 +127,7 @@ export class LogOrder {
   leftBy({ position, horizon }: { readonly position: Position; readonly horizon: Position | null }, master: Position): Position | null {
     if (horizon === null) return null;
     if (this.by === "file") return comparePositions(horizon, position) > 0 ? horizon : null;
-    // Checkpoints of earlier versions have a horizon without GTIDs.
+    // A horizon from before `enable-gtid` was switched on has no GTIDs.
     const had = this.seenUntil(master).gtidSet;
     const until = { ...horizon, gtidSet: horizon.gtidSet === null || had === null ? had : gtidSetIntersect(horizon.gtidSet, had) };
     return contains(position, until) && !this.#isBeforeSetback(position) ? null : until;

@@ -51,14 +51,12 @@ export class TablePlaces {
     if (this.#places.size === 0) return 0;
     const place = this.#places.get(key);
     if (place === undefined) return 0;
-    // Within a transaction, MariaDB 11's offsets depend on whether the stream includes annotations.
-    if (this.#order.by === "file" && place.gtid !== null && event.gtid === place.gtid) return rowsEvent <= place.rowsEvent ? count : 0;
-    if (this.#order.by === "file" || place.gtid === null) {
-      if ((comparePositions(event.end, place.position) || rowsEvent - place.rowsEvent) <= 0) return count;
-      // Written by an earlier version. It is meaningless once passed, and on any other server.
-      if (this.#order.by === "gtid") this.#places.delete(key);
-      return 0;
+    if (this.#order.by === "file") {
+      // Within a transaction, MariaDB 11's offsets depend on whether the stream includes annotations.
+      const order = place.gtid !== null && event.gtid === place.gtid ? 0 : comparePositions(event.end, place.position);
+      return (order || rowsEvent - place.rowsEvent) <= 0 ? count : 0;
     }
+    if (place.gtid === null) return 0;
     if (event.gtid === place.gtid) return Math.min(count, Math.max(0, place.changes - before));
     return this.#order.isCovered(event, this.#order.through({ end: place.position, gtid: place.gtid })) ? count : 0;
   }
@@ -81,6 +79,6 @@ export class TablePlaces {
  */
 export function isAhead(place: TablePlace, position: Position, order: LogOrder): boolean {
   if (place.rowsEvent === 0) return false;
-  if (order.by === "file" || place.gtid === null) return comparePositions(place.position, position) > 0;
-  return !order.isCovered({ end: place.position, gtid: place.gtid }, position);
+  if (order.by === "file") return comparePositions(place.position, position) > 0;
+  return place.gtid !== null && !order.isCovered({ end: place.position, gtid: place.gtid }, position);
 }
