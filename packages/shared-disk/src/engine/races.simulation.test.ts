@@ -133,3 +133,27 @@ test("a snapshot of a new database keeps its versions through a recovery", async
   await write(nodes, 0, rowsOf("ta", 50, 500));
   expect(await nodes.simulation.complete(transaction.snapshot().getMany([...rows.keys()]))).toEqual([...rows.values()]);
 });
+
+test("a range lock binds a node that joins, outlives the loss of other nodes, and ends with its own", async () => {
+  const nodes = await startNodes({ nodeCount: 3 });
+  const { simulation } = nodes;
+  const canLock = async (seqno: number) => {
+    const transaction = nodes.node(seqno).engine.storage.begin();
+    const [{ status }] = await simulation.complete(Promise.allSettled([transaction.lock(["tb"], { waitMs: 0 })]));
+    await transaction.rollback();
+    return status === "fulfilled";
+  };
+  nodes.crash(nodes.node(2));
+  await nodes.settle();
+  const holder = nodes.node(1).engine.storage.begin();
+  await simulation.complete(holder.lockRanges([{ start: "ta", end: "tc" }], "shared"));
+  await nodes.join(2);
+  await nodes.settle();
+  expect([await canLock(0), await canLock(2)]).toEqual([false, false]);
+  nodes.crash(nodes.node(0));
+  await nodes.settle();
+  expect(await canLock(2)).toBe(false);
+  nodes.crash(nodes.node(1));
+  await nodes.settle();
+  expect(await canLock(2)).toBe(true);
+});
