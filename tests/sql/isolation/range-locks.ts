@@ -50,6 +50,8 @@ const cases: readonly Case[] = [
     ],
     passes: [],
   },
+  { holds: insert(15, 5), waits: ["SELECT * FROM t WHERE k = 5 FOR UPDATE"], passes: ["SELECT * FROM t WHERE k = 1 FOR UPDATE"] },
+  { holds: "DELETE FROM t WHERE id IN (10, 20)", waits: ["INSERT INTO log VALUES (1, 10)"], passes: ["INSERT INTO log VALUES (2, 40)"] },
   { holds: "SELECT * FROM t ORDER BY id LIMIT 1 FOR UPDATE SKIP LOCKED", waits: [update(10)], passes: [update(20), insert(50, 0)] },
   { holds: "SERIALIZABLE: SELECT * FROM t WHERE k = 2", waits: [insert(1, 2), update(20)], passes: ["SELECT * FROM t FOR SHARE"] },
   { holds: "READ COMMITTED: UPDATE t SET v = 1 WHERE k = 2", waits: [update(20)], passes: [insert(21, 2), update(10, "k = 2")] },
@@ -105,6 +107,21 @@ export function testRangeLocks(connect: Connect): void {
     expect(await numbers(database.first, "SELECT COUNT(*) FROM t WHERE k = 5")).toEqual([1]);
   });
 
+  test.each([
+    { server: 0, write: insert(1, 2) },
+    { server: 0, write: `BEGIN; ${insert(1, 2)}; COMMIT` },
+    { server: 1, write: `BEGIN; ${insert(1, 2)}; COMMIT` },
+  ])("rows are copied and then deleted, while $write waits on server $server", async ({ server, write }) => {
+    await using database = await open(tables);
+    const [writer, observer] = [await database.another(server), await database.another()];
+    await database.first.query("BEGIN; INSERT INTO log SELECT id, NULL FROM t WHERE k = 2");
+    const written = writer.query(write);
+    await expect.poll(() => outcomeOf(observer.query("SELECT * FROM t WHERE k = 2 FOR SHARE NOWAIT")), { timeout: 30_000 }).toBe(3572);
+    await database.first.query("DELETE FROM t WHERE k = 2; COMMIT");
+    await written;
+    expect(await numbers(observer, "SELECT id FROM t WHERE k = 2 UNION ALL SELECT id FROM log")).toEqual([1, 20]);
+  });
+
   test("autocommit statements that insert unless there is a row insert one, without an error", async () => {
     await using database = await open(tables);
     const sessions = await Promise.all([0, 1, 0, 1, 0, 1].map(database.another));
@@ -121,6 +138,12 @@ export function testRangeLocks(connect: Connect): void {
     const ids = numbers(reader, "SELECT id FROM t WHERE k <= 2 FOR UPDATE");
     await database.first.query(`${update(20)}; COMMIT`);
     expect(await ids).toEqual([10]);
+  });
+
+  test("a read through an index waits for a row that a transaction of its server has moved into the range", async () => {
+    await using database = await open(tables);
+    await database.first.query(`BEGIN; ${update(20, "k = 5")}`);
+    expect(await outcomeOf((await database.another(0)).query("SELECT * FROM t WHERE k = 5 FOR UPDATE NOWAIT"))).toBe(3572);
   });
 
   test.each(["id > 0", "k > 0"])("neither a transaction over all rows with %s nor a stream of small ones starves", async (where) => {

@@ -20,6 +20,8 @@ export interface CoordinatorOptions {
 export interface LockCall extends LockWait {
   /** Asks only whether the keys exist. The values of many keys may not fit in one answer. */
   readonly skipsValues?: boolean;
+  /** Keys that will be written without locks of their own. A range lock on one in the same region waits for these locks. */
+  readonly dependents?: readonly Uint8Array[] | undefined;
 }
 
 export interface HeldLock {
@@ -237,7 +239,7 @@ export class Coordinator {
     }
   }
 
-  private lockRequest(batch: readonly Uint8Array[], { skipsValues = false }: LockCall, waitMs: number) {
+  private lockRequest(batch: readonly Uint8Array[], { skipsValues = false, dependents = [] }: LockCall, waitMs: number) {
     return {
       mutations: batch.map((key) => ({ op: "PessimisticLock" as const, key })),
       primary_lock: this.primary ?? (batch[0] as Uint8Array),
@@ -248,6 +250,7 @@ export class Coordinator {
       wait_timeout: waitMs <= 0 ? -1 : Math.ceil(Math.min(waitMs, waitSliceMs)),
       wait_left_ms: Math.max(Math.ceil(waitMs), 0),
       weight: this.weight + batch.length,
+      dependents,
       return_values: !skipsValues,
       check_existence: skipsValues,
       min_commit_ts: this.forUpdateTs + 1n,

@@ -7,7 +7,6 @@ import {
   isIndexKey,
   type KeyRange,
   keyAfter,
-  type Pair,
   rangeBeyond,
   recordSpaceOfKey,
   startScan,
@@ -40,11 +39,6 @@ export class LockingReads {
     return this.#current().getMany(keys);
   }
 
-  async *pairs(range: KeyRange, lock: ReadLock): AsyncGenerator<readonly Pair[]> {
-    await this.#lockRanges([range], lock);
-    yield* this.#current().pairs(range);
-  }
-
   /** A scan with a limit locks only as far as it reads. One that `stopsEarly`, after an unknown number of rows, goes up to twice as far. */
   async *scan(request: ScanRequest, lock: ReadLock, stopsEarly = false): AsyncGenerator<Value[][]> {
     let left = request.limit ?? Infinity;
@@ -53,13 +47,30 @@ export class LockingReads {
       const wanted = request.limit === undefined ? step : left;
       const lastKey = wanted === Infinity ? undefined : await this.#keyOfRow(wanted, { ...request, ranges: rest });
       const [ranges, beyond] = lastKey === undefined ? [rest, []] : cutAfter(lastKey, rest, request.reverse ?? false);
-      await this.#lockRanges(ranges, lock);
+      await this.lockRanges(ranges, lock);
       for await (const rows of this.#current().scan({ ...request, ranges, ...(left < Infinity && { limit: left }) })) {
         left -= rows.length;
         yield rows;
       }
       rest = beyond;
     }
+  }
+
+  /**
+   * The rows of an index range are locked before the range itself, in the order in which their writers take the locks. A writer that
+   * holds one of the rows could otherwise not change its entry, and there would be a deadlock instead of a wait.
+   */
+  async lockRanges(ranges: readonly KeyRange[], lock: ReadLock): Promise<void> {
+    const transaction = this.#transaction;
+    const { start } = ranges[0] as KeyRange;
+    if (isIndexKey(start) && transaction.options.isOptimistic !== true) {
+      for await (const rows of this.#current().scan({ ranges, program: { columns: [{ id: handleColumnId }] }, inputs: plainInputs }))
+        await this.#lockKeys(
+          rows.map(([handle]) => `${recordSpaceOfKey(start)}${handle}`),
+          lock,
+        );
+    }
+    await locking(lock.wait, (options) => transaction.lockRanges(ranges, lock.mode, options));
   }
 
   /** A new reader, because one that was opened before a lock was granted may not see what the previous holder committed. */
@@ -75,23 +86,6 @@ export class LockingReads {
       for await (const pairs of this.#current().pairs(range, { reverse, limit }))
         for (const { key, value } of pairs) if (trial.add(key, value) >= number) return key;
     return undefined;
-  }
-
-  /**
-   * The rows of an index range are locked before the range itself, in the order in which their writers take the locks. A writer that
-   * holds one of the rows could otherwise not change its entry, and there would be a deadlock instead of a wait.
-   */
-  async #lockRanges(ranges: readonly KeyRange[], lock: ReadLock): Promise<void> {
-    const transaction = this.#transaction;
-    const { start } = ranges[0] as KeyRange;
-    if (isIndexKey(start) && transaction.options.isOptimistic !== true) {
-      for await (const rows of this.#current().scan({ ranges, program: { columns: [{ id: handleColumnId }] }, inputs: plainInputs }))
-        await this.#lockKeys(
-          rows.map(([handle]) => `${recordSpaceOfKey(start)}${handle}`),
-          lock,
-        );
-    }
-    await locking(lock.wait, (options) => transaction.lockRanges(ranges, lock.mode, options));
   }
 
   async #lockKeys(keys: readonly ByteString[], { mode, wait }: ReadLock): Promise<void> {

@@ -1,7 +1,7 @@
 import { SqlError } from "@skein/expression";
 import type { Table } from "../catalog/table.ts";
 import { writeErrors } from "./errors.ts";
-import { cascades, checkParents, type Links, linksOf, parentKeys } from "./foreign-keys.ts";
+import { cascades, checkParents, type Links, linksOf, lockChildren, parentKeys } from "./foreign-keys.ts";
 import { LockedKeys } from "./locked-keys.ts";
 import { type Conflict, contestedKeys, findConflict, type RowChange, writeChange } from "./row-change.ts";
 import type { StoredRow, TableCodec } from "./table-codec.ts";
@@ -23,13 +23,18 @@ export class BatchWriter {
     this.#run = run;
   }
 
-  /** Takes the locks of many changes in one round trip. */
-  lockFor(changes: readonly RowChange[]): Promise<void> {
+  /** Takes the locks of many changes in a few round trips. */
+  async lockFor(changes: readonly RowChange[]): Promise<void> {
     const parents = changes.flatMap((change) => {
       const links = this.#linksOf(change);
       return links === undefined ? [] : parentKeys(links, change);
     });
-    return this.locked.lock(changes.flatMap(contestedKeys), parents);
+    await this.locked.lock(changes.flatMap(contestedKeys), parents);
+    for (const [table, links] of this.#links) {
+      if (links === undefined || changes.length < 2) continue;
+      const own = changes.filter(({ codec }) => codec.table === table);
+      await lockChildren(links, own, this.locked, this.#run.context);
+    }
   }
 
   async conflictOf(change: RowChange): Promise<Conflict | undefined> {

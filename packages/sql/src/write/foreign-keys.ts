@@ -2,12 +2,13 @@
  * Foreign keys are checked row by row, as in InnoDB. A child takes a shared lock on the key of its parent, and a parent locks the
  * range of its children, at every isolation level. So two transactions cannot add a child and remove its parent at the same time.
  */
-import { assert } from "@skein/base";
-import { characterPrefix, prefixRange, type Row, type Value } from "@skein/expression";
+import { assert, mergeRanges } from "@skein/base";
+import { characterPrefix, type EvalContext, prefixRange, type Row, type Value } from "@skein/expression";
 import { type ByteString, quoteIdentifier, quoteTable } from "@skein/mysql";
 import type { Reference } from "../catalog/schema.ts";
 import { type Column, type Index, keyStartingWith, type Table } from "../catalog/table.ts";
 import type { StatementContext } from "../context/context.ts";
+import type { ScanRequest } from "../engine/storage.ts";
 import { LockingReads, sharedLock } from "../execute/locking-reads.ts";
 import { writeErrors } from "./errors.ts";
 import type { LockedKeys } from "./locked-keys.ts";
@@ -99,9 +100,41 @@ async function hasRow(side: Side, values: Row, locked: LockedKeys, { transaction
     await locked.lock([], [key]);
     return locked.get(key) !== null;
   }
-  const request = { ranges: [prefixRange(key)], program: { columns: [] }, inputs: evaluation, limit: 1 };
-  return (await Array.fromAsync(new LockingReads(transaction).scan(request, sharedLock))).length > 0;
+  const request = firstRowOf([key], evaluation);
+  const isLocked = locked.holdsPrefix(key, "shared");
+  return isAny(isLocked ? transaction.latest().scan(request) : new LockingReads(transaction).scan(request, sharedLock));
 }
+
+function firstRowOf(prefixes: readonly ByteString[], inputs: EvalContext): ScanRequest {
+  return { ranges: mergeRanges(prefixes.map(prefixRange)), program: { columns: [] }, inputs, limit: 1 };
+}
+
+const isAny = async (batches: AsyncIterable<Value[][]>) => (await Array.fromAsync(batches)).length > 0;
+
+/** Locks the ranges that `cascades` will read for many changes of one table, in a few round trips. */
+export async function lockChildren(
+  { toChildren }: Links,
+  changes: readonly RowChange[],
+  locked: LockedKeys,
+  context: StatementContext,
+): Promise<void> {
+  for (const { reference, child, parent } of toChildren) {
+    if (parent === undefined || isWholeKey(child)) continue;
+    for (const [action, alike] of Map.groupBy(changes, (change) => actionOf(reference, change))) {
+      const prefixes = alike.flatMap(({ before, after }) => {
+        const values = differingKey(parent, before, after);
+        return values === undefined ? [] : keyAt(child, values);
+      });
+      if (prefixes.length === 0) continue;
+      if (action !== "restrict") await locked.lockPrefixes(prefixes, "exclusive");
+      // One child is enough to refuse a change, so a parent that has any is left to `hasRow`, which locks only the first.
+      else if (!(await isAny(context.transaction.latest().scan(firstRowOf(prefixes, context.evaluation)))))
+        await locked.lockPrefixes(prefixes, "shared");
+    }
+  }
+}
+
+const actionOf = ({ foreignKey }: Reference, { after }: RowChange) => (after === undefined ? foreignKey.onDelete : foreignKey.onUpdate);
 
 /** An earlier cascade may have changed the row since the scan. */
 async function lockIfMatching(side: Side, values: Row, key: ByteString, locked: LockedKeys): Promise<StoredRow | undefined> {
@@ -120,12 +153,13 @@ export async function* cascades(
   locked: LockedKeys,
   context: StatementContext,
 ): AsyncGenerator<RowChange> {
-  const { before, after } = chain.at(-1) as RowChange;
+  const last = chain.at(-1) as RowChange;
+  const { before, after } = last;
   for (const link of toChildren) {
     const { reference, child, parent } = link;
     const values = parent && differingKey(parent, before, after);
     if (parent === undefined || values === undefined) continue;
-    const action = after === undefined ? reference.foreignKey.onDelete : reference.foreignKey.onUpdate;
+    const action = actionOf(reference, last);
     // An update that returns to a table it has updated might never end.
     if (action === "restrict" || chain.some((change) => change.codec === child.codec && change.after !== undefined)) {
       if (await hasRow(child, values, locked, context)) throw writeErrors.rowIsReferenced(describe(reference));
@@ -139,8 +173,8 @@ export async function* cascades(
 }
 
 async function* lockRows(side: Side, values: Row, locked: LockedKeys, context: StatementContext): AsyncGenerator<StoredRow> {
-  const reads = new LockingReads(context.transaction);
-  for await (const pairs of reads.pairs(prefixRange(keyAt(side, values)), { mode: "exclusive", wait: "wait" })) {
+  await locked.lockPrefixes([keyAt(side, values)], "exclusive");
+  for await (const pairs of context.transaction.latest().pairs(prefixRange(keyAt(side, values)))) {
     const keys = pairs.map((pair) => side.codec.recordKeyOf(pair));
     await locked.lock(keys);
     for (const key of keys) {

@@ -1,4 +1,5 @@
-import { assert } from "@skein/base";
+import { assert, mergeRanges, type RangeMode } from "@skein/base";
+import { prefixRange } from "@skein/expression";
 import type { ByteString } from "@skein/mysql";
 import type { Transaction } from "../engine/storage.ts";
 import { LockingReads, sharedLock } from "../execute/locking-reads.ts";
@@ -12,6 +13,7 @@ export class LockedKeys {
   readonly #values = new Map<ByteString, ByteString | null>();
   /** Those of `#values` that others may have locked too. */
   readonly #shared = new Set<ByteString>();
+  readonly #prefixes: Record<RangeMode, Set<ByteString>> = { shared: new Set(), exclusive: new Set() };
   /** The keys written since the last `mark`. */
   #written: ByteString[] = [];
 
@@ -34,6 +36,18 @@ export class LockedKeys {
     const distinct = [...new Set(shared)];
     this.#note(distinct, await new LockingReads(transaction).getMany(distinct, sharedLock));
     for (const key of distinct) this.#shared.add(key);
+  }
+
+  /** Locks the keys that begin with any of the prefixes, which are in one key space. */
+  async lockPrefixes(prefixes: readonly ByteString[], mode: RangeMode): Promise<void> {
+    const missing = prefixes.filter((prefix) => !this.holdsPrefix(prefix, mode));
+    if (missing.length === 0) return;
+    await new LockingReads(this.#transaction).lockRanges(mergeRanges(missing.map(prefixRange)), { mode, wait: "wait" });
+    for (const prefix of missing) this.#prefixes[mode].add(prefix);
+  }
+
+  holdsPrefix(prefix: ByteString, mode: RangeMode): boolean {
+    return this.#prefixes[mode].has(prefix);
   }
 
   get(key: ByteString): ByteString | null {

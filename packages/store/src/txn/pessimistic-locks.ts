@@ -106,6 +106,7 @@ export class PessimisticLocks {
         });
         return tried;
       }
+      if (request.dependents.length > 0 && states[0] !== undefined) ranges.noteDependents(startTs, states[0], request.dependents);
       if (isForced) {
         const type = conflictTs === 0n ? ("LockResultNormal" as const) : ("LockResultLockedWithConflict" as const);
         const tellsValue = request.return_values || conflictTs !== 0n;

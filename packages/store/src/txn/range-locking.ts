@@ -5,26 +5,31 @@
  */
 import {
   type Clock,
+  copyBytes,
+  isInRange,
   keyText,
   type QueuedRequest,
   RangeLocks,
   type RangeRequest,
+  RangeSet,
   rangeOfKey,
   type TextRange,
   type Timer,
+  TransientMap,
 } from "@skein/base";
 import type { EngineReader, KeyRange } from "../engine/engine.ts";
 import { type RegionContext, type RegionDescription, RegionError, type RegionKv, type RegionSnapshot } from "../region-kv.ts";
 import type { kvrpcpb } from "../wire/index.ts";
 import type { ConcurrencyManager } from "./concurrency.ts";
 import { abort, type KeyError, type KeyState, lockedError } from "./core/key-state.ts";
-import { decodeKey, isVersionKey, keyOfVersion, maxTs, timestampOf } from "./core/keys.ts";
+import { decodeKey, encodeKey, isVersionKey, keyOfVersion, maxTs, timestampOf } from "./core/keys.ts";
 import { newerError } from "./core/read.ts";
 import { decodeWrite } from "./core/records.ts";
 import { type Answer, type KeyCommands, keysOf } from "./key-commands.ts";
 import { type Blocked, hashOf, type LockWaits, type Patience, type Tried } from "./lock-wait.ts";
 import { invalidTimestamp, type Present } from "./present.ts";
 import { encodedRange, endsBeyond } from "./ranges.ts";
+import { lockOf } from "./reader.ts";
 import { scan, scanLocks } from "./scan.ts";
 import { checkInRegion, type Scheduler } from "./scheduler.ts";
 
@@ -45,6 +50,12 @@ interface Place extends QueuedRequest<bigint> {
   expiry: Timer | null;
 }
 
+interface Dependents {
+  readonly txn: bigint;
+  readonly lockedKey: Uint8Array;
+  readonly keys: readonly TextRange[];
+}
+
 type Locked = Answer<kvrpcpb.LockRangesResponse>;
 
 /** The locks of a client that has died end after this time. */
@@ -52,6 +63,8 @@ const leaseMs = 20_000;
 const nextCallMsMax = 500;
 /** Clients that do not know range locks must not take them for expired. */
 const shownTtlMs = 7 * 24 * 3_600_000;
+/** Those of a region whose lead has moved are never released. Forgetting one only makes its commit wait instead of the range lock. */
+const dependentsMax = 10_000;
 const afterAllKeys = "\u0100";
 
 export class RangeLocking {
@@ -60,6 +73,8 @@ export class RangeLocking {
   readonly #table = new RangeLocks<bigint>();
   readonly #leases = new Map<bigint, { readonly serial: number; expiry: Timer }>();
   readonly #places = new Set<Place>();
+  /** By the name of the locked key that they depend on, oldest first. */
+  readonly #dependents = new TransientMap<string, Dependents>();
   #leaseCount = 0;
 
   constructor(commands: KeyCommands, options: RangeLockingOptions) {
@@ -93,6 +108,20 @@ export class RangeLocking {
     if (blocked.waiting === null) this.#leave(place, patience);
     else void blocked.waiting.then(({ kind }) => (kind === "deadlock" ? this.#remove(place) : this.#leave(place, patience)));
     return blocked;
+  }
+
+  /** Range locks on the keys will wait for the lock of `locked`. */
+  noteDependents(txn: bigint, locked: KeyState, keys: readonly Uint8Array[]): void {
+    const ranges = keys.map((key) => rangeOfKey(keyText(encodeKey(key))));
+    this.#dependents.set(locked.name, { txn, lockedKey: copyBytes(locked.userKey), keys: ranges });
+    for (const [name] of this.#dependents) {
+      if (this.#dependents.size <= dependentsMax) break;
+      this.#dependents.delete(name);
+    }
+  }
+
+  keysReleased(keys: readonly Uint8Array[]): void {
+    if (this.#dependents.size > 0) for (const key of keys) this.#dependents.delete(keyText(key));
   }
 
   /** For a writer that has failed for another reason, and will not come back. */
@@ -147,7 +176,7 @@ export class RangeLocking {
         if (this.#leases.has(rival)) return refusal(this.#waitFor(rival, undefined, firstKey, patience));
         continue;
       }
-      const lockedKey = await firstLockedKey(snapshot.reader, ranges, place.owner);
+      const lockedKey = (await firstLockedKey(snapshot.reader, ranges, place.owner)) ?? this.#lockWithDependentsIn(place, snapshot);
       if (lockedKey !== undefined) {
         const blocked = await this.#waitForKey(lockedKey, patience, context);
         if (blocked !== null) return refusal(blocked);
@@ -170,6 +199,19 @@ export class RangeLocking {
     for (const { owner, overlap } of this.#table.rivals(request).toArray()) {
       const rows = await scan(reader, { ...options, range: bytesOf(overlap), limit: 1, keysOnly: true, reverse: false });
       if (Array.isArray(rows) && rows.length > 0) return owner;
+    }
+    return undefined;
+  }
+
+  #lockWithDependentsIn({ owner, ranges }: Place, { region, reader }: RegionSnapshot): Uint8Array | undefined {
+    const wanted = new RangeSet(ranges);
+    for (const { txn, lockedKey, keys } of this.#dependents.values()) {
+      // One that the owner has locked already has to wait for the owner.
+      const isStopped = (range: TextRange) =>
+        this.#table.rivals({ owner: txn, mode: "write", ranges: [range] }).some((each) => each.owner === owner);
+      if (txn === owner || wanted.overlaps(keys).every(isStopped)) continue;
+      const key = encodeKey(lockedKey);
+      if (isInRange(key, region.startKey, region.endKey) && lockOf(reader, key)?.startTs === txn) return lockedKey;
     }
     return undefined;
   }

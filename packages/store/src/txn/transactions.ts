@@ -75,7 +75,10 @@ export class Transactions {
       concurrency: this.concurrency,
       recent: this.recent,
       led: (regionId, term) => this.leads.led(regionId, term),
-      released: (keys) => this.waits.released(keys),
+      released: (keys) => {
+        this.#ranges.keysReleased(keys);
+        this.waits.released(keys);
+      },
     });
     const { concurrency, leads, recent, scheduler, waits } = this;
     this.#commands = new KeyCommands({ kv: options.kv, scheduler, recent });

@@ -370,6 +370,8 @@ export type PessimisticLockRequest = {
   /** As in `LockRangesRequest`. */
   readonly wait_left_ms: number;
   readonly weight: number;
+  /** Keys that will be written under the lock of the first key. */
+  readonly dependents: readonly Uint8Array[];
 };
 export const PessimisticLockRequest = message<PessimisticLockRequest>("kvrpcpb.PessimisticLockRequest", {
   context: embed(1, Context),
@@ -388,6 +390,7 @@ export const PessimisticLockRequest = message<PessimisticLockRequest>("kvrpcpb.P
   wake_up_mode: names(14, pessimisticLockWakeUpModeNames),
   wait_left_ms: u64(100),
   weight: u64(101),
+  dependents: many(bytes(102)),
 });
 
 export const pessimisticLockKeyResultTypeNames = ["LockResultNormal", "LockResultLockedWithConflict", "LockResultFailed"] as const;

@@ -1,9 +1,10 @@
 /** Writes are buffered until the commit. Timestamps are fetched only when a read or a lock needs one. */
-import { assert, mergeRanges, type RangeMode, turnOf, type World } from "@skein/base";
-import { type KeyRange, keyAfter } from "@skein/expression";
+import { assert, mergeRanges, type RangeMode, RangeSet, rangeOfKey, turnOf, type World } from "@skein/base";
+import { isIndexKey, type KeyRange, keyAfter } from "@skein/expression";
 import { type Coordinator, failedKeyOf, type KvClient, kvErrors, type Mutation } from "@skein/kvclient";
 import type { ByteString } from "@skein/mysql";
 import { engineErrors } from "../errors.ts";
+import { recordKeyOfEntry } from "../scan-pairs.ts";
 import {
   type CommitOptions,
   type DuplicateError,
@@ -37,6 +38,8 @@ const keysPerTurn = 16_384;
 /** So many of the largest rows fit in the answer to a lock request. */
 const valuesWithLocksMax = 8;
 const probedKeysMin = 256;
+/** A larger statement does not name its index entries in the request for its locks. */
+const namedEntriesMax = 256;
 const commitMs = 60_000;
 
 export class RegionTransaction implements Transaction {
@@ -48,6 +51,7 @@ export class RegionTransaction implements Transaction {
   readonly #writes: WriteBuffer;
   readonly #lockedAtCommit = new Set<ByteString>();
   readonly #rangesLockedAtCommit: KeyRange[] = [];
+  #lockedRanges: RangeSet | undefined;
   #mayReadNewest: boolean;
   #coordinator: Coordinator | undefined;
   #statement: StatementOptions = {};
@@ -90,12 +94,13 @@ export class RegionTransaction implements Transaction {
     if (this.#isOptimistic || this.#checked === this.savepoint()) return;
     const writes = this.#writes.since(this.#checked);
     const keys = writes.flatMap(({ key, duplicate }) => (duplicate === null ? [] : key));
-    await this.#acquire(keys);
+    const entries = () => writes.flatMap(({ key, isKept, duplicate }) => (isKept || duplicate !== null || !isIndexKey(key) ? [] : key));
+    const staysOpen = this.options.isSingleWrite !== true;
+    await this.#acquire(keys, undefined, staysOpen && keys.length > 0 && writes.length <= namedEntriesMax ? entries() : undefined);
     const existing = keys.find((key) => this.#coordinator?.held.get(key)?.exists === true);
     if (existing !== undefined) throw this.#writes.duplicateOf(existing) as Error;
     // Index entries need no locks of their own. With them, it is the statement that waits for a range lock, and not the commit.
-    if (this.#coordinator?.isNearRangeLocks === true && this.options.isSingleWrite !== true)
-      await this.#acquire([...new Set(writes.flatMap(({ key, isKept }) => (isKept ? [] : key)))]);
+    if (staysOpen && this.#coordinator?.isNearRangeLocks === true) await this.#acquire([...new Set(entries())]);
     this.#checked = this.savepoint();
   }
 
@@ -140,10 +145,13 @@ export class RegionTransaction implements Transaction {
     for (const { start, end } of missing) this.#writes.charge(start.length + end.length);
     if (this.#isOptimistic) for (const range of missing) this.#rangesLockedAtCommit.push(range);
     else if (missing.length > 0) {
+      const rows = this.#rowsOnTheirWayInto(missing);
+      if (rows.length > 0) await this.lockRanges(mergeRanges(rows.map(rangeOfKey)), mode, options);
       const coordinator = await this.#start();
       await coordinator
         .lockRanges(missing.map(scanRangeOf), { ...this.#wait(options), isExclusive: mode === "exclusive" })
         .catch(throwAsSqlError);
+      (this.#lockedRanges ??= new RangeSet()).add(missing);
       this.#latestTs = Promise.resolve(coordinator.newestTs);
       this.#statementTs ??= this.#latestTs;
     }
@@ -274,16 +282,28 @@ export class RegionTransaction implements Transaction {
     return pairs.length === 0 && rest === null;
   }
 
+  /** The rows whose new index entries other transactions of this server have not yet sent to the stores, and which it does not stop. */
+  #rowsOnTheirWayInto(ranges: readonly KeyRange[]): ByteString[] {
+    const rows: ByteString[] = [];
+    for (const other of isIndexKey((ranges[0] as KeyRange).start) ? this.#tools.open.keys() : []) {
+      if (other === this || !(#writes in other) || other.#isOptimistic || other.savepoint() === 0) continue;
+      for (const range of ranges)
+        for (const { key, value, isKept } of other.#writes.scan(range, false, other.savepoint()))
+          if (value !== null && !isKept && this.#lockedRanges?.meets([rangeOfKey(key)]) !== true) rows.push(recordKeyOfEntry(key, value));
+    }
+    return rows;
+  }
+
   #lockedValue(key: ByteString): Uint8Array | null {
     return this.#coordinator?.held.get(key)?.value ?? null;
   }
 
-  async #acquire(keys: readonly ByteString[], options?: LockOptions): Promise<void> {
+  async #acquire(keys: readonly ByteString[], options?: LockOptions, entries?: readonly ByteString[]): Promise<void> {
     const missing = keys.filter((key) => !this.#lockedAtCommit.has(key) && this.#coordinator?.held.has(key) !== true);
     for (let at = 0; at < missing.length; at += keysPerTurn) {
       const part = missing.slice(at, at + keysPerTurn);
       if (this.#isOptimistic) for (const key of part) this.#lockedAtCommit.add(key);
-      else await this.#lockInStores(part, options);
+      else await this.#lockInStores(part, options, entries);
       for (const key of part) this.#writes.charge(key.length + (this.#lockedValue(key)?.length ?? 0));
     }
   }
@@ -293,10 +313,10 @@ export class RegionTransaction implements Transaction {
     return { waitMs: options?.waitMs ?? lockWaitMs, signal };
   }
 
-  async #lockInStores(keys: readonly ByteString[], options?: LockOptions): Promise<void> {
+  async #lockInStores(keys: readonly ByteString[], options?: LockOptions, entries?: readonly ByteString[]): Promise<void> {
     const coordinator = await this.#start();
     const { newestTs } = coordinator;
-    const call = { ...this.#wait(options), skipsValues: keys.length > valuesWithLocksMax };
+    const call = { ...this.#wait(options), skipsValues: keys.length > valuesWithLocksMax, dependents: entries?.map(bytesOf) };
     await coordinator.lock(keys.map(bytesOf), call).catch(throwAsSqlError);
     if (coordinator.newestTs > newestTs) this.#latestTs = undefined;
   }
