@@ -42,7 +42,7 @@ const placementCalls = [
 const otherCalls = new Set(
   [
     "Coprocessor CoprocessorStream ReadIndex MvccGetByKey MvccGetByStartTs CheckLeader GetLockWaitInfo GetLockWaitHistory",
-    "GetHealthFeedback BroadcastTxnStatus KvFlush KvBufferBatchGet",
+    "GetHealthFeedback BroadcastTxnStatus KvFlush KvBufferBatchGet KvLockRanges",
   ].flatMap((line) => line.split(" ")),
 );
 
