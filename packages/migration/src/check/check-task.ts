@@ -319,7 +319,7 @@ function sourceItems(
   add("version", "mysql_version", "check that the version of the source is supported", "Try the migration before you rely on it.", () => {
     if (connection.isTiDB) return warn("Migrating from TiDB is still experimental.");
     const problem = newerSourceError(connection);
-    return problem === null ? [] : fail(problem.message);
+    return problem === null ? [] : [found(problem)];
   });
 
   const { meta } = subtask;

@@ -311,7 +311,7 @@ export const commonErrors = {
     26113,
     (table: string) =>
       `${table} already has rows in the target: those that the source lacks will stay, and in a table without a key equal ones will be doubled`,
-    "Unless you want to keep them, please empty the table before the start. If the task already runs, stop it first, empty all its tables, and start it with --remove-meta.",
+    "Please empty the table before the start, or accept this and set `on-duplicate-logical`. If the task already runs, stop it first, empty all its tables, and start it with --remove-meta.",
   ),
   uncopiedTable: check(
     26115,

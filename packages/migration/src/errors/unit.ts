@@ -44,7 +44,7 @@ export const unitErrors = {
   sourceVersion: check(
     26100,
     (found: string, supported: string) => `${found} is not supported as a source; ${supported} is`,
-    "Please upgrade an older source, or migrate from an upgraded replica of it. To try a newer one, add `version` to `ignore-checking-items`.",
+    "Please upgrade an older source, or migrate from an upgraded replica of it. To try a newer one, add 26100 to `accept`.",
     { scope: "upstream", mayHeal: false },
   ),
   zoneDependentColumn: check(

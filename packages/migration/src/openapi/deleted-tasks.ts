@@ -1,4 +1,4 @@
-/** Deleting a task drops its checkpoints. Their positions are remembered for a while, since clients often create the task again. */
+/** `keep_meta=false` drops a task's checkpoints. Their positions are remembered for a while, since clients often create the task again. */
 
 import { timeLimit } from "@skein/base";
 import { textOf } from "@skein/metastore";

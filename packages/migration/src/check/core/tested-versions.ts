@@ -15,7 +15,7 @@ export function refuseOldSource(source: Server): void {
   if (!source.isTiDB && seriesOf(source) < supported[source.flavor].from) throw unsupported(source);
 }
 
-/** For the prechecks, which a user who has tried a newer version may leave out. */
+/** A blocking finding, which a user who has tried that version may accept. */
 export function newerSourceError(source: Server): CodedError | null {
   return source.isTiDB || seriesOf(source) < supported[source.flavor].before ? null : unsupported(source);
 }

@@ -222,7 +222,7 @@ test("a target that ignores letter case repeats cascades, reports names that it 
 
   // The copy continues after the rename, and finds the table under its new name.
   await prepare(source, folding, { copied: users, logged: "RENAME TABLE User TO tmp; RENAME TABLE tmp TO user" });
-  const all = testSubtask(source, folding, { mode: "all" });
+  const all = onDuplicate(testSubtask(source, folding, { mode: "all" }), "replace");
   await using copy = createCopyUnit(world, all, { worker: "w1" });
   await copy.run(never);
   await using connection = await openSource(world, all.to, never);
