@@ -23,7 +23,7 @@ test.each([
       live.file("shop", tables, {
         reverse: "true",
         // The servers' time zones differ, and the worker may notice the damaged row before the repair.
-        accept: ["26178", "36173:shop.b", "36174:shop.b", "36188:shop.b"],
+        accept: ["26178", "36173:shop.b", "36174", "36188:shop.b"],
         "mysql-instances": [{ "source-id": "src", "block-allow-list": "b", "validator-config-name": "v", syncer: { "safe-mode": true } }],
         validators: { v: { mode: "full", "validate-interval": "100ms", "row-error-delay": "1ms" } },
       });

@@ -53,6 +53,8 @@ describe.each([
     return { ...(made as SubtaskConfig), blockAllowList: only("shop"), accept: ["26174"], ...change };
   };
   const unfiltered = { ignoreCheckingItems: ["binlog_db"] };
+  /** Without those of the refusal itself, and of the binlog's filter. */
+  const codesIn = (text: string) => text.match(/(?<=code=)(?!26005|2617[45])\d+/g) ?? [];
   const only = (...schemas: string[]) => ({ doDbs: schemas, ignoreDbs: [], doTables: [], ignoreTables: [] });
   const route = (table: string, schema = "shop*") => ({
     schemaPattern: schema,
@@ -111,7 +113,7 @@ describe.each([
       mood ENUM('ok 😀'), answer SET('what?') CHARSET latin1) ENGINE=MyISAM CHARSET utf8mb4`);
     const task = subtask({ blockAllowList: only("risky"), routes: [{ ...route("t", "risky"), targetTable: "prepared" }] });
     const warnings = async () =>
-      [...(await problemsOf(task)).join().matchAll(/code=(\d+).*?`t`\.`(\w+)`/g)].map(([, code, column]) => `${code} ${column}`);
+      [...(await problemsOf(task)).join().matchAll(/code=(?!26174)(\d+).*?`t`\.`(\w+)`/g)].map(([, code, column]) => `${code} ${column}`);
     expect(await warnings()).toEqual(["26103 id", "26101 day", "26102 mood"]);
     await target.sql(`CREATE TABLE target_db.prepared (
       id INT AUTO_INCREMENT PRIMARY KEY, u INT UNIQUE, at TIMESTAMP NULL, day DATE, mood ENUM('ok 😀')) CHARSET utf8mb4`);
@@ -201,7 +203,7 @@ describe.each([
       CREATE TABLE kin.c (id INT PRIMARY KEY, FOREIGN KEY (id) REFERENCES kin.p (id) ON DELETE CASCADE)`);
     const blockAllowList = { ...only("kin"), ignoreTables: [{ schema: "kin", table: "p" }] };
     const task = subtask({ name: "kin", blockAllowList, routes: [{ ...route("c", "kin"), targetTable: "child" }] });
-    const codes = async (removesMeta = false) => (await checkTask(world, [task], { removesMeta })).text.match(/(?<=code=)\d+/g) ?? [];
+    const codes = async (removesMeta = false) => codesIn((await checkTask(world, [task], { removesMeta })).text);
     await using connection = await openConnection(world, endpointOf(task.from), { mode: "text" });
     const cascade = (await logsCascades(connection, new AbortController().signal)) ? [] : ["26111"];
     expect(await codes()).toEqual(cascade);
@@ -261,7 +263,7 @@ describe.each([
     await using copy = createCopyUnit(world, task, { worker: "w" });
     await copy.run(new AbortController().signal);
     const codes = async (mode: "all" | "full" | "load&sync", removesMeta = false) =>
-      (await checkTask(world, [{ ...task, mode }], { removesMeta })).text.match(/(?<=code=)\d+/g) ?? [];
+      codesIn((await checkTask(world, [{ ...task, mode }], { removesMeta })).text);
     expect(await codes("full")).toEqual(["26117"]);
     expect(await codes("load&sync")).toContain("26113");
     await target.sql("TRUNCATE target_db.once");

@@ -17,9 +17,9 @@ test("settings of `mydumpers` that select nothing, or other rows than they seem 
   await using target = await open(world, usual.to, "downstream", signal);
   const cases: [where: string, extraArgs: string, timezone: string, expected: RegExp][] = [
     ["", "-T 'shop.a, shop.b'", "", /^$/],
-    ["", "-T shop.a,b", "", /^warn extra-args: -T "b" matches no table; write schema.table$/],
-    ["", "-B shop,shopx", "", /^warn extra-args: -B "shopx" matches no database/],
-    ["", "-f shop.x*", "", /^warn extra-args: -f leaves no table/],
+    ["", "-T shop.a,b", "", /^warn .*26173.*extra-args: -T "b" matches no table; write schema.table,/],
+    ["", "-B shop,shopx", "", /^warn .*26173.*extra-args: -B "shopx" matches no database/],
+    ["", "-f shop.x*", "", /^warn .*26173.*extra-args: -f leaves no table/],
     ["id > 1", "--where id<4", "", /^warn `--where` in `extra-args` replaces `where`/],
     ["id > 1", "", "", /^$/],
     ["id > 1 -- the recent ones", "", "", /^$/],

@@ -17,7 +17,7 @@ test.each([
   await using replica = await start(world, { serverId: 2, settings });
   await using namesake = await start(world, { serverId: 1, settings });
   const codes = async (source: DatabaseServer, target: DatabaseServer) =>
-    (await checkTask(world, [testSubtask(source, target, { blockAllowList })])).text.match(/2616[01]/g) ?? [];
+    (await checkTask(world, [testSubtask(source, target, { blockAllowList })])).text.match(/(?<=code=)2616[01]/g) ?? [];
   expect(await codes(replica, primary)).toEqual([]);
   const running = startUnit(testSubtask(replica, primary, { blockAllowList: { ...emptyTableFilter, doDbs: ["none"] } }));
   try {

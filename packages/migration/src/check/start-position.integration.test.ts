@@ -24,7 +24,9 @@ test.each([
   const source = await readSource(subtask, connection, never);
   const problems = (binlogGtid: string) =>
     positionProblems(world, source, { meta: { binlogName: "", binlogPos: 0, binlogGtid }, startTime: "" }, never);
-  expect(await problems(partial)).toEqual([{ severity: "warn", short_error: expect.stringContaining(`nothing of ${origin},`) }]);
+  expect(await problems(partial)).toMatchObject([
+    { finding: { code: 26174 }, short_error: expect.stringContaining(`nothing of ${origin},`) },
+  ]);
   expect(await problems(whole)).toEqual([]);
 });
 
@@ -39,7 +41,7 @@ test("a start time among changes that the source got from a primary is warned of
     return positionProblems(world, source, { meta: null, startTime }, never);
   };
   expect(await problems(2_100_000_000)).toEqual([]);
-  expect(await problems(2_100_000_030)).toEqual([{ severity: "warn", short_error: expect.stringContaining("by its lag") }]);
+  expect(await problems(2_100_000_030)).toMatchObject([{ finding: { code: 26174 }, short_error: expect.stringContaining("by its lag") }]);
 });
 
 test("a start inside a transaction is warned of, and one inside an event is refused", async () => {

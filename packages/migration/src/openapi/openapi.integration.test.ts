@@ -354,6 +354,10 @@ describe("a master's HTTP", () => {
     await database.sql(`CREATE DATABASE dm_meta;
       CREATE TABLE dm_meta.oat_syncer_checkpoint SELECT 'oa-1' id, 'bin.000002' binlog_name, 77 binlog_pos, 1 is_global`);
     await api("DELETE", "/tasks/oat");
+    const check = async (how: object) =>
+      (await api("POST", "/tasks/check", { task: { ...task(), table_migrate_rule, ...misplaced }, ...how })).text;
+    expect(await check({})).not.toContain("26148");
+    expect(await check({ remove_meta: true }), "as the web page starts it").toContain('"accept": "26148"');
     expect(await send("POST", "/tasks", misplaced), "checkpoints stay by default").not.toContain("is lost");
     await api("DELETE", "/tasks/oat?keep_meta=false");
     expect(await send("POST", "/tasks", misplaced)).toMatch(/code=26175.*the checkpoint of oa-1 at \(bin.000002, 77\) is lost/);

@@ -24,7 +24,7 @@ test("merged tables are validated, repaired and cut over, but have no way back",
   }
   await a.sql("CREATE TABLE d.archive (id INT PRIMARY KEY)");
   const rules = "route-rules: [r], filter-rules: [f], validator-config-name: v";
-  const task = `{name: t, task-mode: all, accept: ["26107:d.t"], target-database: ${address(target)}, validators: {v: {validate-interval: 100ms}},
+  const task = `{name: t, task-mode: all, accept: ["26107:d.t", "26112:d.t", "36173:d.t", "36174:d.t", "36188:d.t"], target-database: ${address(target)}, validators: {v: {validate-interval: 100ms}},
     mysql-instances: [{source-id: a, ${rules}}, {source-id: b, ${rules}}],
     filters: {f: {schema-pattern: d, table-pattern: archive, events: [delete], action: Ignore}},
     routes: {r: {schema-pattern: d, table-pattern: t, target-schema: d, target-table: t,

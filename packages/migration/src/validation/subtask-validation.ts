@@ -77,6 +77,14 @@ export class SubtaskValidation implements AsyncDisposable {
     } as const;
   }
 
+  /** For the errors that are neither ignored nor resolved. */
+  findings(): CodedError[] {
+    const [count = 0] = this.validator.errorCounts;
+    if (count === 0) return [];
+    const finding = dmErrors.comparedRowsDiffer(["the validated tables", count, "those that `validation show-error` lists"]);
+    return [finding.with({ workaround: "Please run `validation repair`, or `validation ignore-error` if they are meant to differ." })];
+  }
+
   tableStatuses() {
     return [...(this.validator.live?.tables.values() ?? [])].flatMap(({ pairing, ledger }) =>
       pairing.sources.map((table) => ({

@@ -100,7 +100,10 @@ export class SourceWorker implements AsyncDisposable {
 
   /** One entry per subtask, or only the named one. An unknown name yields an error entry. */
   status(name: string): readonly SubTaskStatusMessage[] {
-    const statusOf = (subtask: Subtask) => ({ ...subtask.status(), validation: this.validations.find(subtask.name)?.status() ?? null });
+    const statusOf = (subtask: Subtask) => {
+      const validation = this.validations.find(subtask.name);
+      return { ...subtask.status(validation?.findings()), validation: validation?.status() ?? null };
+    };
     if (name === "") return this.subtasks.map(statusOf);
     const subtask = this.subtask(name);
     if (subtask !== null) return [statusOf(subtask)];

@@ -140,8 +140,10 @@ export class Subtask {
     await run.ended;
   }
 
-  status(): SubTaskStatusMessage {
-    const unit = this.#unit?.status() ?? this.#lastStatus;
+  /** `found` are the findings of what runs beside replication. */
+  status(found: readonly CodedError[] = []): SubTaskStatusMessage {
+    const own = this.unitStatus();
+    const unit = own?.kind === "Sync" ? { ...own, sync: { ...own.sync, warnings: [...found, ...(own.sync.warnings ?? [])] } } : own;
     const epoch = this.#unit?.epoch ?? 0;
     const step = this.#steps[this.#step] ?? "sync";
     const { until, accept } = this.#config ?? {};

@@ -72,7 +72,8 @@ describe.each([
   }
 
   test("a full task passes its precheck and copies one moment", async () => {
-    expect(await checkTask(world, [configOf()])).toMatchObject({ passed: true });
+    // The target is the replica's primary.
+    expect(await checkTask(world, [configOf({ accept: isReplica ? ["26160"] : [] })])).toMatchObject({ passed: true });
     expect(await copy(configOf())).toEqual([]);
     expect(await total()).toBe("2000");
   });
