@@ -85,7 +85,7 @@ describe("dmctl", () => {
 
   test("takes the first master that accepts", async () => {
     expect((await dmctl(["-master-addr=127.0.0.1:1,http://" + address, "query-status"])).stdout).toContain('"tasks": []');
-    const config = await file("ctl.toml", `master-addr = "${address}"\nfoo = 1\n`);
+    const config = await file("ctl.toml", `master-addr = "${address}"\n`);
     expect((await dmctl(["--config", config, "query-status"], [], {})).code).toBe(0);
   });
 

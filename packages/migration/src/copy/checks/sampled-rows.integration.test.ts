@@ -44,6 +44,7 @@ const staleValue = `CREATE TABLE t (id INT PRIMARY KEY, a VARCHAR(9) COLLATE utf
 test("a stored value that the target computes anew is reported, unless comparisons are off", async () => {
   await fill(staleValue);
   expect(await findings()).toEqual([expect.stringContaining("`d`.`t` differ in the target (1 found)")]);
+  await fill(staleValue);
   expect(await findings(testSubtask(source, target, { mode: "full" }))).toEqual([]);
 });
 

@@ -8,7 +8,7 @@ import { mariadb10, mariadb11, mysql8, mysql9, useFourServers } from "../../sync
 import { catchUp, prepare } from "../../sync/testing/history.ts";
 import { comparedWarnings, expectEqual, never, start, synced, world } from "../../sync/testing/running-unit.ts";
 import { listWarnings } from "../../target/row-warning-store.ts";
-import { testSubtask } from "../../testing/subtask.ts";
+import { onDuplicate, testSubtask } from "../../testing/subtask.ts";
 import { loadCopyState } from "../copy-store.ts";
 import { createCopyUnit } from "../copy-unit.ts";
 import { openSource } from "../source/source.ts";
@@ -323,7 +323,13 @@ describe.each([
     const [source, target] = pair();
     onTestFinished(async () => void (await source.sql("DROP DATABASE IF EXISTS gone")));
     const blockAllowList = { doDbs: [], ignoreDbs: ["gone"], doTables: [], ignoreTables: [] };
-    const { replicate } = await copyWith(pair(), during, { blockAllowList }, `CREATE TABLE u (id INT PRIMARY KEY, own INT); ${own}`);
+    const { loader } = onDuplicate(testSubtask(source, target), "error");
+    const { replicate } = await copyWith(
+      pair(),
+      during,
+      { blockAllowList, loader },
+      `CREATE TABLE u (id INT PRIMARY KEY, own INT); ${own}`,
+    );
     await expect(replicate()).rejects.toMatchObject({ code: 36061, rawCause: expect.stringContaining("`d`.`u`") });
     await target.sql("DROP TABLE d.u");
     await replicate();

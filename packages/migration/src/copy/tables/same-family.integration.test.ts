@@ -148,7 +148,7 @@ describe("MariaDB to MariaDB", () => {
     await source.sql(`CREATE DATABASE d; CREATE TABLE d.t (id INT PRIMARY KEY, v ${own}); INSERT INTO d.t VALUES (1, ${fits})`);
     await target.sql(`CREATE DATABASE d; CREATE TABLE d.t (id INT PRIMARY KEY, v ${there})`);
     await copy(subtask(source, target));
-    await target.sql("DROP DATABASE dm_meta");
+    await target.sql("DROP DATABASE dm_meta; DELETE FROM d.t");
     await source.sql(`INSERT INTO d.t VALUES (2, ${loses})`);
     await expect(copy(subtask(source, target))).rejects.toMatchObject({
       code: 34019,

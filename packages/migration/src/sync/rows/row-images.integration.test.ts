@@ -157,6 +157,7 @@ describe.each(pairs)("partial row images of %s", (_name, startSource, startTarge
     const restoreImage = async () => void (await source.sql("SET GLOBAL binlog_row_image = FULL"));
     onTestFinished(restoreImage);
     await source.sql(`${partialSetUp(schema, 400)}; SET GLOBAL binlog_row_image = MINIMAL`);
+    await target.sql("DROP DATABASE IF EXISTS skein_mark");
     {
       await using copy = createCopyUnit(world, config, { worker: "w1", chunkBytes: 5000 });
       const copied = new AbortController();

@@ -196,7 +196,7 @@ describe.each([
     const safe = { ...config, syncer: { ...config.syncer, safeMode: true } };
     await catchUp(safe);
     await expectEqual(mariadb, other, "d");
-    await other.sql("DROP DATABASE dm_meta");
+    await other.sql("DROP DATABASE dm_meta; DROP DATABASE skein_mark");
     await catchUp(safe);
     expect(await expectEqual(mariadb, other, "d")).toBe(children === "" ? 9 : 10);
   });
