@@ -135,6 +135,7 @@ describe("a run that ends between a DDL and its checkpoint", () => {
       expect((await comparedWarnings(running)).filter(({ detail }) => detail.includes("had another type"))).toEqual([]);
     } finally {
       await running.kill();
+      await source.sql("DROP DATABASE IF EXISTS s");
     }
   });
 

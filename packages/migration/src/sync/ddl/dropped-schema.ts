@@ -4,6 +4,7 @@ import { dmErrors } from "../../errors.ts";
 import { tableName } from "../../shard/core/group.ts";
 import { textLiteral, textOf } from "../../target/core/meta-tables.ts";
 import { excerpt } from "../core/excerpt.ts";
+import { refuseDropOfStrangers, refuseLossOfSchema } from "./checks/refused-drops.ts";
 import { refuseSharedRemoval, refuseSharedSchema } from "./checks/shared-tables.ts";
 import { type DdlHandlerOptions, type DdlOutcome, nothingDone } from "./ddl-options.ts";
 import type { RebuiltDdl } from "./rebuilt/rebuilt-ddl.ts";
@@ -56,12 +57,17 @@ export async function dropSchemaPartly(
       new Error(`${problem}; drop the tables that you do not need there by hand, and use \`binlog skip\``),
     );
   });
-  if (!isDuringCopy && (dropped.length === rows.length || eventFilter.isEmpty)) return null;
-  if (dropped.length === rows.length && !tables.copiedAfter(event.end).some((table) => table.schema === schema)) {
-    await refuseSharedSchema(options, schema, event, signal);
+  const goesWhole = isDuringCopy
+    ? dropped.length === rows.length && !tables.copiedAfter(event.end).some((table) => table.schema === schema)
+    : dropped.length === rows.length || eventFilter.isEmpty;
+  if (goesWhole) {
+    if (isDuringCopy) await refuseSharedSchema(options, schema, event, signal);
+    await refuseLossOfSchema(options, schema, event, signal);
     return null;
   }
   const gone = [...new Set([...dropped.flat(), ...copied.filter(isDropped)])].map((name) => ({ schema, name }));
+  const routes = gone.map(({ name }) => router.route(schema, name));
+  if (!isDuringCopy) await refuseDropOfStrangers(options, schema, routes, event, signal);
   await refuseSharedRemoval(options, "drop", gone, event, signal);
   const drop: DdlStatement = { kind: "dropTables", tables: gone, ifExists: true };
   return gone.length === 0 ? nothingDone : await rebuilt.run([drop], { ...event, foreignKeyChecks: false }, signal);

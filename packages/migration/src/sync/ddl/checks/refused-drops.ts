@@ -90,8 +90,19 @@ export async function refuseLossOfEarlierRows(
       await refuseIfFilled(options, router.route(schema, name), "were there before the copy", event, signal);
 }
 
+/** Throws 36061 if the target's schema holds anything that the task did not put there. */
+export async function refuseLossOfSchema(options: DdlHandlerOptions, schema: string, event: QueryEvent, signal: AbortSignal) {
+  const { tables, router, target, foldName } = options;
+  const dropped = router.routeSchema(schema);
+  const lost = (await listTables(target, signal)).filter((there) => foldName(there.schema) === foldName(dropped) && there.kind === "table");
+  await refuseDropOfStrangers(options, schema, lost, event, signal);
+  const seen = tables.seenIn(schema).names.map((name) => ({ schema, name }));
+  await refuseLossOfEarlierRows(options, seen, event, signal);
+  await refuseDropOfPrograms(options, dropped, event, signal);
+}
+
 /** Throws 36061 if the target's schema has a view, routine or event. The task creates none. */
-export async function refuseDropOfPrograms({ target }: DdlHandlerOptions, schema: string, event: QueryEvent, signal: AbortSignal) {
+async function refuseDropOfPrograms({ target }: DdlHandlerOptions, schema: string, event: QueryEvent, signal: AbortSignal) {
   for (const kind of ["VIEW", "ROUTINE", "EVENT"]) {
     const prefix = kind === "VIEW" ? "TABLE" : kind;
     const sql = `SELECT ${prefix}_NAME FROM information_schema.${kind}S WHERE ${prefix}_SCHEMA = ${textLiteral(schema)} LIMIT 1`;

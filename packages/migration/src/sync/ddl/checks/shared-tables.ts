@@ -27,7 +27,7 @@ import type { Rename } from "../core/rename-evidence.ts";
 import type { PlaceName } from "../core/written-statement.ts";
 import type { DdlHandlerOptions } from "../ddl-options.ts";
 import { passingParts } from "../logged-ddl.ts";
-import { refuseDropOfPrograms, refuseDropOfStrangers, refuseLossOfEarlierRows, writtenTables } from "./refused-drops.ts";
+import { refuseLossOfEarlierRows, writtenTables } from "./refused-drops.ts";
 
 /** Throws 36140 if the statement would take the rows of another source table with it, and 36061 for rows of the target's own. */
 export async function refuseSharedRemoval(
@@ -245,13 +245,4 @@ export async function refuseSharedSchema(
     if (problem === null) continue;
     throw dmErrors.ddlJob([excerpt(event.sql)], new Error(`in the target, ${problem}; ${advice}`));
   }
-  const lost = present.filter((there) => isDropped(there.schema) && there.kind === "table");
-  await refuseDropOfStrangers(options, schema, lost, event, signal);
-  await refuseLossOfEarlierRows(
-    options,
-    seen.names.map((name) => ({ schema, name })),
-    event,
-    signal,
-  );
-  await refuseDropOfPrograms(options, dropped, event, signal);
 }
