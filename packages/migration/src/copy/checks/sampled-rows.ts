@@ -17,7 +17,7 @@ import { isRead } from "../core/table-state.ts";
 import { presentDefinition } from "../source/read-definitions.ts";
 import type { SharedSnapshot } from "../source/shared-snapshot.ts";
 import { unloggedWrites } from "../source/unlogged-writes.ts";
-import { compareCopied, comparingMsMax, type Pass, warningOf } from "./compare-copied.ts";
+import { type CopiedRun, compareCopied, comparingMsMax, type Pass, warningOf } from "./compare-copied.ts";
 import { overwrittenRows } from "./overwritten-rows.ts";
 
 const idOf = ({ route }: CopyTable): string => quoteTable(route.schema, route.table);
@@ -53,22 +53,25 @@ export async function sampleWarnings(run: CopyRun, source: Connection, signal: A
     if (warning !== undefined) found.set(idOf(table), warning);
     else if (differences === null) unsampled.push(table);
   }
-  const warnings = [...found.values(), ...(await compareUnchanged(run, unsampled, source, signal))];
+  const warnings = [...found.values()];
+  const readAt = (now: string) =>
+    unsampled.filter(({ kind, row }) => kind === "table" && row.low !== null && formatPosition(row.low) === now);
+  if ((await unloggedWrites(source, run.tables, signal)) === "never")
+    warnings.push(...(await compareUnchanged(run, source, readAt, signal)));
   for (const error of warnings) run.world.log.warn("copied rows differ in the target", { task: run.config.name, error });
   return warnings;
 }
 
-async function compareUnchanged(
-  run: CopyRun,
-  copied: readonly CopyTable[],
+/** `readAt` gives the tables that were read at that position of the source's log. Nothing counts if the source moves on meanwhile. */
+export async function compareUnchanged(
+  run: CopiedRun,
   source: Connection,
+  readAt: (position: string) => readonly { readonly schema: string; readonly table: string }[],
   signal: AbortSignal,
 ): Promise<CodedError[]> {
-  if ((await unloggedWrites(source, run.tables, signal)) !== "never") return [];
   const position = async () => formatPosition(await currentPosition(source, signal));
   const before = await position();
-  const tables = copied.filter(({ kind, row }) => kind === "table" && row.low !== null && formatPosition(row.low) === before);
-  const warnings = await compareCopied(run, { tables, msMax: comparingMsMax, passes: [examine] }, signal);
+  const warnings = await compareCopied(run, { tables: readAt(before), msMax: comparingMsMax, passes: [examine] }, signal);
   return (await position()) === before ? [...warnings.values()] : [];
 }
 

@@ -1,9 +1,12 @@
 /** Loads dump files as other tools write them. */
 import { mkdtempDisposable, writeFile } from "node:fs/promises";
 import { join } from "node:path";
+import { freePort } from "@skein/base";
 import { type DatabaseServer, startMariadb, startMysql } from "@skein/servers";
 import { afterAll, beforeAll, describe, expect, test } from "vitest";
 import type { SubtaskConfig } from "../../config/subtask-config.ts";
+import { blockingNames } from "../../findings.ts";
+import { comparingRows } from "../../sync/testing/history.ts";
 import { bytesOf } from "../../target/core/meta-tables.ts";
 import { never, subtask, world } from "../testing/fixture.ts";
 import { createLoadUnit } from "./load-unit.ts";
@@ -199,4 +202,33 @@ test("a load names the collations and engines of its dump that the target lacks,
   await expect(loadFiles(server, refused, { flavor: "mariadb" })).rejects.toMatchObject({ code: 10006 });
   await server.sql("CREATE TABLE d.u (a INT)");
   expect(await loadFiles(server, refused, { flavor: "mariadb" })).toMatchObject({ load: { warnings: expect.arrayContaining(warnings) } });
+});
+
+test("a load names the files that its dump has lost, as far as the source shows them", async () => {
+  await using source = await startMariadb(world, { settings });
+  await using target = await startMariadb(world, { settings });
+  const names = ["whole", "half", "rowless", "gone", "empty"];
+  await source.sql(`CREATE DATABASE d; USE d; ${names.map((name) => `CREATE TABLE ${name} (a INT PRIMARY KEY);`).join("")}
+    INSERT whole VALUES (1); INSERT half VALUES (1), (2); INSERT rowless VALUES (1); INSERT gone VALUES (1)`);
+  const [at] = await source.sql("SHOW MASTER STATUS");
+  const definitions = names
+    .filter((name) => name !== "gone")
+    .map((name) => [`d.${name}-schema.sql`, `CREATE TABLE ${name} (a INT PRIMARY KEY);`]);
+  const files = {
+    metadata: `Started dump at: 2026-01-01 00:00:00\nSHOW MASTER STATUS:\n\tLog: ${at?.["File"]}\n\tPos: ${at?.["Position"]}\n`,
+    "d-schema-create.sql": "CREATE DATABASE `d`;",
+    ...Object.fromEntries(definitions),
+    "d.whole.sql": "INSERT INTO whole VALUES (1);",
+    "d.half.00000.sql": "INSERT INTO half VALUES (1);",
+  };
+  const blocking = async (from = subtask(source, target).from) => {
+    await target.sql("DROP DATABASE IF EXISTS d; DROP DATABASE IF EXISTS dm_meta");
+    const { syncer } = comparingRows(subtask(source, target));
+    const status = await loadFiles(target, files, { from, syncer });
+    return status.kind === "Load" ? blockingNames(status.load.warnings ?? []) : null;
+  };
+  expect(await blocking()).toEqual(["34034:d.gone", "34034:d.rowless", "34035:d.half"]);
+  await source.sql("INSERT d.whole VALUES (2)");
+  expect(await blocking()).toEqual(["34034:d.gone", "34034:d.rowless"]);
+  expect(await blocking({ ...subtask(source, target).from, port: await freePort(world) })).toEqual([]);
 });

@@ -22,6 +22,7 @@ import { countDumpedRows, mayDoubleRows, warnOfDoubledRows } from "../checks/dou
 import { checkOtherShards } from "../checks/lost-shards.ts";
 import { tableDifferences } from "../checks/table-differences.ts";
 import { dumpRisks, warnOfOtherWriters } from "../checks/target-risks.ts";
+import { undumpedRowWarnings } from "../checks/undumped-rows.ts";
 import { claimPlans } from "../copy-plans.ts";
 import { createCopyStore, createCopyTables, saveAll } from "../copy-store.ts";
 import { chunkKey } from "../core/chunk-plan.ts";
@@ -338,6 +339,7 @@ class LoadUnit implements Unit {
         ...(await tableDifferences({ target, router, log: this.#log }, dumped, signal)),
         ...(await dumpRisks({ config, target, flavor }, structures, signal)),
         ...(await computedRowWarnings({ ...run, router }, definitions, timing, signal)),
+        ...(isOwn ? [] : await undumpedRowWarnings({ ...run, router }, [...files.values()], this.#position, signal)),
       ];
     if (metadata !== null) await this.#saveWatermarks(target, metadata, tables, flavor);
     await saveDump(target, checkpoint, dump, "loaded");
