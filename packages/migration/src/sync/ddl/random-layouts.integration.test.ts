@@ -74,7 +74,7 @@ async function copy(config: SubtaskConfig, meanwhile: (pause: AbortController) =
   return { config, watermarks: await loadCopyState(target, config, config.flavor === "mysql" ? "mysql" : "mariadb", never) };
 }
 
-function isExpectedStop({ message }: Error, mayKeepDroppedTables: boolean): boolean {
+function isExpectedStop({ message }: Error, isIncremental: boolean, mayKeepDroppedTables: boolean): boolean {
   const reasons = [
     // Rows come from outside the task, or a database cannot go as a whole.
     /code=36061.*(?:are not in the target|DROP DATABASE)/,
@@ -82,6 +82,8 @@ function isExpectedStop({ message }: Error, mayKeepDroppedTables: boolean): bool
     /code=(?:10006|44006).*CREATE TABLE .* LIKE/,
     // A route has given a table the name after which another one's keys are called.
     /code=10006.*(?:Duplicate foreign key constraint name|errno: 121)/,
+    // The source logs these even without such a table, so a task that has not copied it cannot tell whose the target's rows are.
+    ...(isIncremental ? [/code=36061.*(?:IF EXISTS|OR REPLACE).*it would drop or change .* rows that the task did not write/] : []),
     ...(mayKeepDroppedTables ? [/already has a table|Duplicate entry/] : []),
   ];
   return reasons.some((reason) => reason.test(message));
@@ -133,7 +135,9 @@ test.each(seeds({ fixed: 16, fresh: 8 }))("the target has the routed tables, or 
   const warnings = await migrate().catch((error: unknown) => error as Error);
   const mayKeepDroppedTables = mode === "incremental" && shardMode !== "";
   if (warnings instanceof Error)
-    return expect(isExpectedStop(warnings, mayKeepDroppedTables), [...story, warnings.message].join("\n")).toBe(true);
+    return expect(isExpectedStop(warnings, mode === "incremental", mayKeepDroppedTables), [...story, warnings.message].join("\n")).toBe(
+      true,
+    );
   const placeOf = (name: string) => (ignoresCase ? layout.placeOf(name).toLowerCase() : layout.placeOf(name));
   const expected = await describeTables(source, (await tablesOf(source)).filter(layout.isMigrated), placeOf);
   const found = await describeTables(target, await tablesOf(target));

@@ -75,6 +75,7 @@ export async function serveTarget(world: World, server: MemoryServer, atCommit: 
         [/^SELECT CONNECTION_ID\(\)/, () => ({ rows: [[session.id, "root"]] })],
         [/^SELECT 1 FROM information_schema.SCHEMATA/, () => ({ rows: [[1]] })],
         [/^CREATE TABLE IF NOT EXISTS (\S+) .*?(?:PRIMARY|UNIQUE) KEY [^(]*\((.*?)\)/s, create],
+        [/_meta_format`$/, () => ({ rows: [] })],
         [/^SELECT .* FROM `dm_meta`/s, (sql) => ({ rows: withOwnWrites(() => server.read(sql)).rows })],
         [/^SELECT /, (sql) => ({ rows: withOwnWrites(() => server.select(sql)).rows })],
         [/^INSERT IGNORE (.*)/s, insertIgnore],
