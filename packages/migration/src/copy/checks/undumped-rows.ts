@@ -1,17 +1,22 @@
 /** Another tool's dump does not list its files, so only the source can show that one was lost. */
 import { type CodedError, timeLimit } from "@skein/base";
 import { formatPosition, type Position, quoteTable } from "@skein/mysql";
+import { countBothSides } from "../../compare/row-counts.ts";
 import { dmErrors, isServerFault } from "../../errors.ts";
 import { selectionOf } from "../../filter/core/table-selection.ts";
 import { hasRows } from "../../live/servers.ts";
-import type { DumpFile } from "../dump/core/dump-files.ts";
+import { type DumpFile, skipsNumber } from "../dump/core/dump-files.ts";
 import { listTables, openSource, sourceTable } from "../source/source.ts";
-import { type CopiedRun, comparingMsMax } from "./compare-copied.ts";
+import { type CopiedRun, compareCopied, comparingMsMax, type Pass } from "./compare-copied.ts";
 import { compareUnchanged } from "./sampled-rows.ts";
 
+/** Each count has a limit of its own, and no table should go unchecked because others came first. */
+const countingMsMax = 3_600_000;
+
 /**
- * Names the source's tables that have rows but no data file, in the databases of the dump. If the source is still at the dump's
- * `position`, the other tables are compared too. A source that cannot be reached shows nothing: the dump may be all that is left of it.
+ * Names the source's tables that have rows but no data file, in the databases of the dump, and those whose files skip a
+ * number that the source does not explain. If the source is still at the dump's `position`, the other tables are compared too. A source that cannot
+ * be reached shows nothing: the dump may be all that is left of it.
  */
 export async function undumpedRowWarnings(
   run: CopiedRun,
@@ -22,7 +27,10 @@ export async function undumpedRowWarnings(
   const { world, config } = run;
   const { filter } = selectionOf(config);
   const schemas = new Set(files.flatMap((file) => ("schema" in file ? file.schema : [])));
-  const dumped = new Set(files.flatMap((file) => (file.kind === "data" ? quoteTable(file.schema, file.table) : [])));
+  const dumped = Map.groupBy(
+    files.filter((file) => file.kind === "data"),
+    ({ schema, table }) => quoteTable(schema, table),
+  );
   const warnings: CodedError[] = [];
   using limit = timeLimit(world.clock, comparingMsMax, [signal]);
   try {
@@ -35,8 +43,14 @@ export async function undumpedRowWarnings(
     );
     for (const { schema, table } of absent)
       if (await hasRows(source, sourceTable(schema, table), signal))
-        warnings.push(dmErrors.dumpFileInDoubt([`with the rows of ${quoteTable(schema, table)}`, "is missing, and the source has such rows"]));
-    const readAt = (now: string) => (position !== null && formatPosition(position) === now ? loaded : []);
+        warnings.push(
+          dmErrors.dumpFileInDoubt([`with the rows of ${quoteTable(schema, table)}`, "is missing, and the source has such rows"]),
+        );
+    const { gapped = [], whole = [] } = Object.groupBy(loaded, ({ schema, table }) =>
+      skipsNumber(dumped.get(quoteTable(schema, table))?.map(({ number }) => number) ?? []) ? "gapped" : "whole",
+    );
+    warnings.push(...(await compareCopied(run, { tables: gapped, msMax: countingMsMax, passes: [explainGap] }, signal)).values());
+    const readAt = (now: string) => (position !== null && formatPosition(position) === now ? whole : []);
     if (config.syncer.compareRows !== false) warnings.push(...(await compareUnchanged(run, source, readAt, signal)));
   } catch (error) {
     signal.throwIfAborted();
@@ -45,3 +59,11 @@ export async function undumpedRowWarnings(
   }
   return warnings;
 }
+
+const explainGap: Pass = async (servers, id, table, signal) => {
+  const counts = await countBothSides(servers, table, signal);
+  if (counts !== null && counts.source <= counts.target) return null;
+  const evidence =
+    counts === null ? "the table is too large to count" : `the source has ${counts.source} rows, the target ${counts.target}`;
+  return dmErrors.dumpFileInDoubt([`with some rows of ${id}`, `may be missing: its files skip a number, and ${evidence}`]);
+};

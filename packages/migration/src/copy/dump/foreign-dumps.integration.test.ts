@@ -207,9 +207,10 @@ test("a load names the collations and engines of its dump that the target lacks,
 test("a load names the files that its dump has lost, as far as the source shows them", async () => {
   await using source = await startMariadb(world, { settings });
   await using target = await startMariadb(world, { settings });
-  const names = ["whole", "half", "rowless", "gone", "empty"];
+  const names = ["whole", "half", "middle", "sparse", "rowless", "gone", "empty"];
   await source.sql(`CREATE DATABASE d; USE d; ${names.map((name) => `CREATE TABLE ${name} (a INT PRIMARY KEY);`).join("")}
-    INSERT whole VALUES (1); INSERT half VALUES (1), (2); INSERT rowless VALUES (1); INSERT gone VALUES (1)`);
+    INSERT whole VALUES (1); INSERT half VALUES (1), (2); INSERT rowless VALUES (1);
+    INSERT middle VALUES (1), (5), (9); INSERT sparse VALUES (1), (9); INSERT gone VALUES (1)`);
   const [at] = await source.sql("SHOW MASTER STATUS");
   const definitions = names
     .filter((name) => name !== "gone")
@@ -219,6 +220,10 @@ test("a load names the files that its dump has lost, as far as the source shows 
     "d-schema-create.sql": "CREATE DATABASE `d`;",
     ...Object.fromEntries(definitions),
     "d.whole.sql": "INSERT INTO whole VALUES (1);",
+    "d.middle.00000.sql": "INSERT INTO middle VALUES (1);",
+    "d.middle.00002.sql": "INSERT INTO middle VALUES (9);",
+    "d.sparse.00000.sql": "INSERT INTO sparse VALUES (1);",
+    "d.sparse.00002.sql": "INSERT INTO sparse VALUES (9);",
     "d.half.00000.sql": "INSERT INTO half VALUES (1);",
   };
   const blocking = async (from = subtask(source, target).from) => {
@@ -227,8 +232,8 @@ test("a load names the files that its dump has lost, as far as the source shows 
     const status = await loadFiles(target, files, { from, syncer });
     return status.kind === "Load" ? blockingNames(status.load.warnings ?? []) : null;
   };
-  expect(await blocking()).toEqual(["34034:d.gone", "34034:d.rowless", "34035:d.half"]);
+  expect(await blocking()).toEqual(["34034:d.gone", "34034:d.rowless", "34034:d.middle", "34035:d.half"]);
   await source.sql("INSERT d.whole VALUES (2)");
-  expect(await blocking()).toEqual(["34034:d.gone", "34034:d.rowless"]);
+  expect(await blocking()).toEqual(["34034:d.gone", "34034:d.rowless", "34034:d.middle"]);
   expect(await blocking({ ...subtask(source, target).from, port: await freePort(world) })).toEqual([]);
 });

@@ -1,5 +1,5 @@
 import { expect, test } from "vitest";
-import { dumpFileName, formatMetadata, parseDumpFileName, parseMetadata } from "./dump-files.ts";
+import { dumpFileName, formatMetadata, parseDumpFileName, parseMetadata, skipsNumber } from "./dump-files.ts";
 import { insertedColumns, insertedRows, rewriteInsert, SqlSplitter } from "./split-sql.ts";
 
 test("file names carry any name and are read back", () => {
@@ -80,3 +80,13 @@ test("the columns and quoted values of an INSERT are read back", () => {
 test("hexadecimal literals of a dump are read as their bytes", () => {
   expect([...insertedRows("INSERT INTO t VALUES (x'61', 0x6162, '0x61')")]).toEqual([["a", "ab", "0x61"]]);
 });
+
+test.each([
+  [[""], false],
+  [["00000", "00001"], false],
+  [["00000.00000", "00000.00001", "00001.00000"], false],
+  [["0000000000000", "0000000010000"], false],
+  [["00000", "00002"], true],
+  [["00001"], true],
+  [["0000000000000", "0000000020000"], true],
+])("the data files %j skip a number: %s", (numbers, skips) => expect(skipsNumber(numbers)).toBe(skips));

@@ -56,6 +56,13 @@ export function parseDumpFileName(name: string): DumpFile | null {
   return { kind: "data", schema: unescapeFileName(data[1] as string), table: unescapeFileName(data[2] as string), number: data[3] ?? "" };
 }
 
+/** Whether a table's data files skip a number. That proves no loss, since tools write no file for a range without rows. */
+export function skipsNumber(numbers: readonly string[]): boolean {
+  // Dumpling may append four digits to the nine of a range, and mydumper a second number.
+  const ranges = new Set(numbers.map((number) => Number(number.slice(0, 9).split(".", 1)[0])));
+  return ranges.values().some((range) => range >= ranges.size);
+}
+
 const dumpNames = [/^metadata$/, /\.[^.]+\.sql$/, /(?:-schema(?:-\w+)?|\.[^.]+\.\d+)\.(?:sql|csv|parquet)(?:\.\w+)?$/];
 
 /** Whether it may be a part of a dump, whichever tool wrote or compressed it. */
