@@ -94,6 +94,9 @@ test.for([false, true])("a stranger gets only harmless reads from any port (TLS:
   const status = async () => (await httpCall(world, `${host.address}:2379`, "GET", "/pd/api/v1/replication_mode/status")).text;
   await expect.poll(status).toContain('"mode": "majority"');
   await expect.poll(() => httpCall(world, `${host.address}:20180`, "GET", "/ready")).toMatchObject({ status: 200 });
+  const change = ["-u", `${host.address}:2379`, "config", "set", "max-replicas", "1"];
+  const refused = { code: 1, stdout: expect.stringContaining("access denied") };
+  expect(await world.processes.run(join(checkoutFolder, "bin/pd-ctl"), change, { env: { PD_ADDR: "" } })).toMatchObject(refused);
   // Stores talk to each other on their clients' port. A member that says hello would be told the store's id.
   const identity = { clusterId: BigInt(/cluster=(\d+)/.exec(await readFile(join(cwd, "pd-server.log"), "utf8"))?.[1] ?? ""), storeId: 9 };
   const hello = { address: `${host.address}:20160`, kind: connectionKinds.who, identity, signal: new AbortController().signal };

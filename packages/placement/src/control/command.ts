@@ -53,7 +53,7 @@ export class NoEndpoint extends Error {
   override readonly name = "NoEndpoint";
 }
 
-/** Ends a command with exit code 1. Only for commands that upstream does not have. */
+/** Ends a command with exit code 1. Only for commands and refusals that upstream does not have. */
 export class CommandFailed extends Error {
   override readonly name = "CommandFailed";
 }

@@ -161,7 +161,7 @@ function contextOf(
   const { io, signal } = options;
   const flag = (name: string) => flagText(flags, line.path, name);
   let client: HttpClient | undefined;
-  const request: CommandContext["request"] = (method, path, body) => {
+  const request: CommandContext["request"] = async (method, path, body) => {
     client ??= createHttpClient(
       world,
       flag("pd") === "" ? "http://127.0.0.1:2379" : flag("pd"),
@@ -172,7 +172,10 @@ function contextOf(
       },
       io.env,
     );
-    return client.request(method, path.startsWith("/") ? path : `${api}${path}`, body, signal);
+    const answer = await client.request(method, path.startsWith("/") ? path : `${api}${path}`, body, signal);
+    // Other failures exit with 0, as in upstream. A script that has lost its access must not go on as if its changes were made.
+    if (answer.status === 403 && answer.text.startsWith("[code=")) throw new CommandFailed(answer.text.trim());
+    return answer;
   };
   const print = (text: string) => io.stdout(`${text}\n`);
   return {
