@@ -109,7 +109,10 @@ describe("without installing or writing anything", () => {
       code: 2,
       stderr: `skein: unknown option: --wet-run\nTry: ./skein ${command} --help\n`,
     });
-    expect(await skein(`${command} extra-word`)).toMatchObject({ code: 2, stderr: expect.stringContaining("extra-word") });
+    // Any word may be a host, and `certs` takes any number of them.
+    if (command === "certs") return;
+    const line = `${command === "dashboard" ? "dashboard db1:2379" : command} extra-word`;
+    expect(await skein(line)).toMatchObject({ code: 2, stderr: expect.stringContaining("extra-word") });
   });
 
   test.each([
