@@ -140,6 +140,7 @@ test("a member without a quorum refuses while another member answers, or when it
     name: "survivor",
     dataDir: `${pd.folder}/survivor`,
     clientUrls: ["http://127.0.0.1:0"] as readonly string[],
+    advertiseClientUrls: [] as readonly string[],
   } as PdConfig;
   await mkdir(config.dataDir);
   const routes = new QuorumRecovery(world, config, () => expect.unreachable()).routes(null);
