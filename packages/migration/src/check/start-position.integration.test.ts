@@ -77,7 +77,7 @@ test.each([
   const warnings = async (enableGtid: boolean, { file, offset }: typeof early, { gtidSet }: typeof early) => {
     const source = await readSource(testSubtask(server, server, { enableGtid }), connection, never);
     const meta = { binlogName: file, binlogPos: offset, binlogGtid: gtidSet?.toString() ?? "" };
-    return (await positionProblems(world, source, { meta, startTime: "" }, never)).map(({ short_error }) => short_error.split(",")[0]);
+    return (await positionProblems(world, source, { meta, startTime: "" }, never)).map(({ finding }) => finding?.detail.split(/: |,/)[1]);
   };
   expect(await warnings(true, early, late)).toEqual(["binlog-gtid is later than binlog-pos"]);
   expect(await warnings(false, late, early)).toEqual(["binlog-pos is later than binlog-gtid"]);

@@ -20,7 +20,7 @@ test("a task for a whole server leaves out the checkpoints of its own way back",
   const whole = { ...usual, blockAllowList: { doDbs: [], ignoreDbs: [], doTables: [], ignoreTables: [] } };
   await catchUp(whole);
   expect(await other.sql("SHOW TABLES FROM dm_meta LIKE '%back%'")).toEqual([]);
-  await other.sql("DROP DATABASE dm_meta; DROP DATABASE d");
+  await other.sql("DROP DATABASE dm_meta; DROP DATABASE skein_mark; DROP DATABASE d");
   await copyWith({ ...whole, mode: "full", meta: null });
   expect(await other.sql("SHOW TABLES FROM dm_meta LIKE '%back%'")).toEqual([]);
 });

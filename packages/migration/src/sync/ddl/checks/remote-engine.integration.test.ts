@@ -12,6 +12,7 @@ test("a FEDERATED table's remote rows are never written through the target", asy
   const create = `CREATE TABLE d.f (id INT) ENGINE=FEDERATED CONNECTION='${address}'`;
   await source.sql("CREATE DATABASE remote; CREATE TABLE remote.r (id INT)");
   const prepareWith = async (logged: string) => {
+    await target.sql("DROP DATABASE IF EXISTS remote");
     const usual = await prepare(source, target, { copied: "DO 0", logged });
     return { ...usual, blockAllowList: { ...usual.blockAllowList, ignoreDbs: ["remote"] } };
   };
