@@ -21,7 +21,7 @@ test("validation reports damaged rows with both versions, and a repair resolves 
   await shows("validation status t", "new/ignored/resolved: 2/0/0");
   await target.sql("DROP TRIGGER store.harm");
   expect(await dmctl("query-status t --why")).toContain("rows that validation found to differ: 2");
-  expect(await dmctl("query-status t")).toMatch(/"synced": false.*validated tables differ/s);
+  expect(await dmctl("query-status t")).toMatch(/"synced": false.*rows of `store`.`\w+` differ.*validation show-error/s);
   expect(await dmctl("validation show-error t")).toMatch(/srcData.*"a\\".*\n.*\n.*dstData.*"A\\".*\n.*Column data not matched/);
   expect(await dmctl("validation repair t --apply other")).toContain("code=43103");
   expect(await repair()).toContain("Wrote 2 rows");

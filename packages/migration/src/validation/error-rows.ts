@@ -1,6 +1,7 @@
 /** Rows that validation found to differ, as stored in the target. */
 import { isRecord } from "@skein/base";
 import { type ByteString, type Pool, quoteTable } from "@skein/mysql";
+import type { TableName } from "../compare/core/kept-rows.ts";
 import { keyShape, kindOf, readableRow } from "../compare/core/rows.ts";
 import type { Confirmed, LiveComparison } from "../compare/live-comparison.ts";
 import type { SubtaskConfig } from "../config/subtask-config.ts";
@@ -75,12 +76,27 @@ export async function listErrors(target: Reader, config: SubtaskConfig, state: E
   });
 }
 
-/** New, ignored and resolved errors. */
-export async function countErrors(target: Reader, config: SubtaskConfig, signal: AbortSignal): Promise<number[]> {
-  const sql = `SELECT status, COUNT(*) FROM ${validatorTable(config, "error_change")} WHERE ${ofSource(config)} GROUP BY status`;
-  const rows = await queryIfCreated(target, sql, signal);
-  return ["1", "2", "3"].map((wanted) => Number(rows.find(([status]) => status === wanted)?.[1] ?? 0));
+export interface ErrorCount {
+  /** In the target. */
+  readonly table: TableName;
+  readonly status: ErrorState;
+  /** Only the target has these rows. */
+  readonly isExtra: boolean;
+  readonly count: number;
 }
+
+export async function countErrors(target: Reader, config: SubtaskConfig, signal: AbortSignal): Promise<ErrorCount[]> {
+  const group = "dst_schema_name, dst_table_name, status, error_type";
+  const sql = `SELECT ${group}, COUNT(*) FROM ${validatorTable(config, "error_change")} WHERE ${ofSource(config)} GROUP BY ${group}`;
+  return (await queryIfCreated(target, sql, signal)).map(([schema = "", name = "", status, type, count]) => ({
+    table: { schema, name },
+    status: states[Number(status)] ?? "InvalidErr",
+    isExtra: Number(type) === typeNumbers["only in the target"],
+    count: Number(count),
+  }));
+}
+
+export const totalOf = (counts: readonly ErrorCount[]): number => counts.reduce((sum, { count }) => sum + count, 0);
 
 export async function operateErrors(
   target: Reader,

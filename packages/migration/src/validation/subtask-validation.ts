@@ -1,8 +1,9 @@
 /** Keeps one subtask's validator in its expected stage, and reports on it. */
 import { Backoff, type CodedError, TaskGroup, unlessAborted, type World } from "@skein/base";
-import { formatPosition, type Position, parsePosition } from "@skein/mysql";
+import { formatPosition, type Position, parsePosition, quoteTable } from "@skein/mysql";
 import { positionOf } from "../compare/change-log.ts";
 import { nameOf } from "../compare/core/compared-table.ts";
+import { keptRowsOf } from "../compare/core/kept-rows.ts";
 import type { SubtaskConfig } from "../config/subtask-config.ts";
 import { asCodedError, dmErrors } from "../errors.ts";
 import { withNextStep } from "../next-step.ts";
@@ -11,6 +12,7 @@ import { stageNumbers } from "../wire/messages.ts";
 import { processError } from "../worker/status.ts";
 import type { Subtask } from "../worker/subtask.ts";
 import type { Counts } from "./checkpoint.ts";
+import { totalOf } from "./error-rows.ts";
 import type { ValidatorStage } from "./stage.ts";
 import { Validator } from "./validator.ts";
 
@@ -77,12 +79,16 @@ export class SubtaskValidation implements AsyncDisposable {
     } as const;
   }
 
-  /** For the errors that are neither ignored nor resolved. */
+  /** One for each table with errors that are neither ignored nor resolved. Rows that the task is meant to keep do not count. */
   findings(): CodedError[] {
-    const [count = 0] = this.validator.errorCounts;
-    if (count === 0) return [];
-    const finding = dmErrors.comparedRowsDiffer(["the validated tables", count, "those that `validation show-error` lists"]);
-    return [finding.with({ workaround: "Please run `validation repair`, or `validation ignore-error` if they are meant to differ." })];
+    const kept = keptRowsOf([this.config], [], []);
+    const open = this.validator.errors.filter(
+      ({ table, status, isExtra }) => status === "NewErr" && !(isExtra && kept({ sources: [table], target: table }) !== null),
+    );
+    const workaround = "Please run `validation repair`, or `validation ignore-error` if they are meant to differ.";
+    return [...Map.groupBy(open, ({ table }) => quoteTable(table.schema, table.name))].map(([name, counts]) =>
+      dmErrors.comparedRowsDiffer([name, totalOf(counts), "those that `validation show-error` lists"]).with({ workaround }),
+    );
   }
 
   tableStatuses() {

@@ -12,7 +12,7 @@ import { positionAtTime } from "../sync/log/start-time.ts";
 import { openTarget, type Target } from "../target/target.ts";
 import type { SyncStatus } from "../unit.ts";
 import { type Counts, checkpointStatements, loadCheckpoint, loadPending } from "./checkpoint.ts";
-import { countErrors, recordErrors } from "./error-rows.ts";
+import { countErrors, type ErrorCount, recordErrors, totalOf } from "./error-rows.ts";
 import { createValidatorTables } from "./validator-tables.ts";
 
 export interface ValidatorRun {
@@ -36,10 +36,14 @@ const intervalMsMin = 20;
 export class Validator {
   live: LiveComparison | null = null;
   processed: Counts = { insert: 0, update: 0, delete: 0 };
-  /** New, ignored, resolved. */
-  errorCounts: readonly number[] = [0, 0, 0];
+  errors: readonly ErrorCount[] = [];
   /** From this position on, differences become errors without `row-error-delay`. */
   cutover = { position: "", gtids: "" };
+
+  /** New, ignored, resolved. */
+  get errorCounts(): readonly number[] {
+    return ["NewErr", "IgnoredErr", "ResolvedErr"].map((wanted) => totalOf(this.errors.filter(({ status }) => status === wanted)));
+  }
 
   get pending(): Counts {
     const counts = { insert: 0, update: 0, delete: 0 };
@@ -124,7 +128,7 @@ export class Validator {
   async #save(config: SubtaskConfig, live: LiveComparison, target: Target, errors: readonly string[], signal: AbortSignal): Promise<void> {
     const statements = [...errors, ...checkpointStatements(config, live, this.processed)];
     await target.transaction(statements, { signal, repeat: () => statements });
-    this.errorCounts = await countErrors(target, config, signal);
+    this.errors = await countErrors(target, config, signal);
   }
 }
 

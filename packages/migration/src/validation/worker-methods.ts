@@ -29,7 +29,7 @@ export function validatorMethods(world: World, validationsOf: () => SourceValida
   return {
     GetWorkerValidatorStatus: method(async (validation, request, signal) => {
       await using target = await openTarget(validation, signal);
-      validation.validator.errorCounts = await countErrors(target, validation.config, signal);
+      validation.validator.errors = await countErrors(target, validation.config, signal);
       const wanted = text(request, "filterStatus");
       const tableStatuses = validation.tableStatuses().filter(({ stage }) => wanted === "InvalidStage" || stage === wanted);
       return { validators: [validation.status()], tableStatuses };
@@ -46,7 +46,7 @@ export function validatorMethods(world: World, validationsOf: () => SourceValida
       await using target = await openTarget(validation, signal);
       const ids = request["isAllError"] === true ? "all" : [text(request, "errId")];
       await operateErrors(target, validation.config, op as ErrorOperation, ids, signal);
-      validation.validator.errorCounts = await countErrors(target, validation.config, signal);
+      validation.validator.errors = await countErrors(target, validation.config, signal);
       return {};
     }),
     UpdateValidator: method(async ({ validator, config }, request) => {

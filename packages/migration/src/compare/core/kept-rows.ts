@@ -3,10 +3,12 @@ import { anyCase, quoteTable } from "@skein/mysql";
 import type { SubtaskConfig } from "../../config/subtask-config.ts";
 import { isPlainName } from "../../filter/core/name-pattern.ts";
 import { isByFilter, type Omission } from "../../target/core/omission.ts";
-import type { Pairing, TablePlace } from "../catalog.ts";
+import type { TablePlace } from "../catalog.ts";
+
+export type TableName = Pick<TablePlace, "schema" | "name">;
 
 /** Null if such rows are plain differences. */
-export type KeptRows = (pairing: Pick<Pairing, "sources" | "target">) => string | null;
+export type KeptRows = (pairing: { readonly sources: readonly TableName[]; readonly target: TableName }) => string | null;
 
 /** `departed`: the sources that have written to the target, but are no longer in the task. */
 export function keptRowsOf(subtasks: readonly SubtaskConfig[], departed: readonly string[], omissions: readonly Omission[]): KeptRows {
@@ -16,7 +18,7 @@ export function keptRowsOf(subtasks: readonly SubtaskConfig[], departed: readonl
   );
   const hadFilters = omissions.some(isByFilter);
   const omitted = new Set(omissions.map(({ table }) => anyCase(table)));
-  const isOmitted = ({ schema, name }: TablePlace) => [name, ""].some((each) => omitted.has(anyCase(quoteTable(schema, each))));
+  const isOmitted = ({ schema, name }: TableName) => [name, ""].some((each) => omitted.has(anyCase(quoteTable(schema, each))));
   const routes = subtasks.flatMap((config) => (onlyRenamesSchemas(config) ? [] : config.routes));
   const fits = (routed: string, name: string) => routed === "" || anyCase(routed) === anyCase(name);
   return ({ sources, target }) => {

@@ -34,7 +34,7 @@ describe.each([
       extractSource: null,
     };
     const kept = keptRowsOf([testSubtask(server, server, { routes: [route] })], [], []);
-    const reasons = [stored, "other"].map((name) => kept({ sources: [], target: { server: 1, schema: "d", name } }));
+    const reasons = [stored, "other"].map((name) => kept({ sources: [], target: { schema: "d", name } }));
     expect(reasons).toEqual(["they may be those of a shard that is gone", null]);
   });
 });
