@@ -3,7 +3,6 @@ import { open, readFile } from "node:fs/promises";
 import { join } from "node:path";
 import { crc32, nodeWorld, Secret } from "@skein/base";
 import { openConnection } from "@skein/mysql";
-import { groupTypes } from "@skein/shared-disk";
 import { expect, test } from "vitest";
 import { LocalCluster } from "../../packages/shared-disk/src/local/local-cluster.ts";
 import { unpackOldData } from "./packed-folder.ts";
@@ -27,7 +26,12 @@ async function relabelAsNewer(path: string): Promise<void> {
 
 test("disks of the second format are recovered and served by both nodes", async () => {
   await using cluster = clusterIn(await unpackOldData("shared-disk-2"));
-  for (const type of groupTypes) await cluster.startGroup(type);
+  await cluster.startGroup("CSS");
+  // The disks were written on another machine, so only an operator can state that its servers are dead.
+  for (const server of ["GRP_ASM.ASM0", "GRP_ASM.ASM1", "GRP_DSC.DSC0", "GRP_DSC.DSC1"])
+    await expect.poll(() => cluster.monitor(`ep crash ${server}`)).not.toMatch(/[[:]-\d+/);
+  await cluster.startGroup("ASM");
+  await cluster.startGroup("DB");
   const connect = (seqno: number) =>
     openConnection(world, { ...cluster.node(seqno).endpoint, password: new Secret("DMdba_123") }, { mode: "text" });
   await using first = await connect(0);
