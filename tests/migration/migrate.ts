@@ -107,7 +107,9 @@ export async function untilApplied(cluster: MigrationCluster, source: Endpoint, 
       const error = subtask?.result?.errors[0];
       if (subtask?.stage === "Paused" && error !== undefined) await cluster.dmctl("resume-task", task);
       // Even an idle MariaDB appends a checkpoint event shortly after a rotation.
-      return subtask?.unit === "Sync" && subtask.sync?.syncerBinlog === (await position()) && subtask.sync.synced;
+      if (subtask?.unit !== "Sync" || subtask.sync?.syncerBinlog !== (await position())) return false;
+      if (!subtask.sync.synced) throw new Error(`not synced: ${JSON.stringify(subtask)}`);
+      return true;
     },
     timeoutMs,
   );

@@ -19,11 +19,11 @@ export async function startRelayFixture(options?: Parameters<typeof startLiveFix
     files,
     caughtUp,
     /** The table without a key shows any transaction that is repeated or lost. */
-    startTask: async (name: string) => {
+    startTask: async (name: string, more: Record<string, object> = {}) => {
       await from.query(
         `CREATE DATABASE ${name}; CREATE TABLE ${name}.t (id INT PRIMARY KEY, v LONGTEXT); CREATE TABLE ${name}.bag (id INT)`,
       );
-      await must("start-task", await live.file(name, ["t", "bag"]));
+      await must("start-task", await live.file(name, ["t", "bag"], more));
       await live.applied(name);
     },
     load: (name: string) =>

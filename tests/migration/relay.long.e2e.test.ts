@@ -83,7 +83,7 @@ test("the source restarts, crashes and resets its binlog", async () => {
   await using relay = await startRelayFixture({ gtid: false });
   const { source, must } = relay;
   await must("start-relay", "-s", "src");
-  await relay.startTask("a");
+  await relay.startTask("a", { accept: ["36197"] });
   for (const signal of ["SIGTERM", "SIGKILL"] as const) {
     await must("pause-task", "a");
     await source.sql("INSERT a.bag VALUES (1)");

@@ -233,7 +233,7 @@ test("a unit that cannot be opened pauses with the reason, and starts by itself 
 test("a source that comes back with another server id neither repeats nor loses rows of its relay log", async () => {
   await live.from.query(create("turned", "CREATE TABLE t (id INT)"));
   await ok("start-relay", "-s", "src");
-  await start("turned");
+  await start("turned", {}, { accept: ["36193"] });
   await live.from.query("INSERT turned.t VALUES (1)");
   await converged("turned");
   await ok("pause-relay", "-s", "src");
@@ -254,7 +254,7 @@ test("safe mode replays changes that the target has, and deletes no children of 
   await both(`${tables}; INSERT p VALUES (1, 0); INSERT c VALUES (1, 1)`);
   const position = await sourceEnd();
   await both("UPDATE again.p SET v = 1; INSERT again.p VALUES (2, 0); INSERT again.c VALUES (2, 2); UPDATE again.p SET v = 2");
-  await start("again", { ...position, syncer: { "safe-mode": true } }, incremental);
+  await start("again", { ...position, syncer: { "safe-mode": true } }, { ...incremental, accept: ["36173:again.p"] });
   await converged("again");
 });
 

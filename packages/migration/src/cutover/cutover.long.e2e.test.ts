@@ -38,7 +38,8 @@ test("validation continues after its worker is killed, and tells a decimal from 
   await source.sql("XA START 'x'; UPDATE shop.item SET stock = 1; XA END 'x'; XA PREPARE 'x'; XA COMMIT 'x'");
   await shows("validation status t", "new/ignored/resolved: 1/0/0");
   await target.sql("DROP TRIGGER store.harm");
-  expect(await repair()).toContain("Wrote 1 rows");
+  // The worker's own comparison may have found the row too, and only a repair of all rows clears its finding.
+  expect(await repair(" --all-rows")).toContain("Wrote 1 rows");
   await untilEqual();
 });
 
