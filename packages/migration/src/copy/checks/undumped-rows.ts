@@ -62,8 +62,12 @@ export async function undumpedRowWarnings(
 
 const explainGap: Pass = async (servers, id, table, signal) => {
   const counts = await countBothSides(servers, table, signal);
-  if (counts !== null && counts.source <= counts.target) return null;
+  // Fewer rows in the source prove nothing either: later deletes can outweigh a lost file.
+  if (counts !== null && counts.source === counts.target) return null;
   const evidence =
     counts === null ? "the table is too large to count" : `the source has ${counts.source} rows, the target ${counts.target}`;
-  return dmErrors.dumpFileInDoubt([`with some rows of ${id}`, `may be missing: its files skip a number, and ${evidence}`]);
+  return dmErrors.dumpFileInDoubt([
+    `with some rows of ${id}`,
+    `may be missing: its files skip a number, as they also do for a range without rows, and ${evidence}`,
+  ]);
 };

@@ -233,7 +233,7 @@ test("a load names the files that its dump has lost, as far as the source shows 
     return status.kind === "Load" ? blockingNames(status.load.warnings ?? []) : null;
   };
   expect(await blocking()).toEqual(["34034:d.gone", "34034:d.rowless", "34034:d.middle", "34035:d.half"]);
-  await source.sql("INSERT d.whole VALUES (2)");
+  await source.sql("INSERT d.whole VALUES (2); DELETE FROM d.middle WHERE a <> 5");
   expect(await blocking()).toEqual(["34034:d.gone", "34034:d.rowless", "34034:d.middle"]);
   expect(await blocking({ ...subtask(source, target).from, port: await freePort(world) })).toEqual([]);
 });
