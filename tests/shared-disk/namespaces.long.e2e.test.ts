@@ -27,7 +27,7 @@ async function harming(victim: LocalNode | null, harm: (others: LocalNode[]) => 
 
 /** Runs the commands of a runbook section: its first block in dmasmcmdm, and a second one in dmasmtoolm. */
 async function followRunbook(heading: string, blockCount: number): Promise<void> {
-  const page = await readFile(join(skeinFolder(), "docs/shared-disk/runbook.md"), "utf8");
+  const page = await readFile(join(skeinFolder(), "docs/shared-disk/troubleshooting.md"), "utf8");
   const blocks = page.slice(page.indexOf(`## ${heading}`)).match(/(^ASM> .*\n)+/gm) ?? [];
   for (const [index, program] of ["dmasmcmdm", "dmasmtoolm DCR_INI=/home/data/dmdcr.ini"].slice(0, blockCount).entries())
     await second.run(`${program} RET_FLAG=1`, (blocks[index] ?? "missing").replaceAll("ASM> ", ""));
