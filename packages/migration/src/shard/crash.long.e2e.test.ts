@@ -53,7 +53,8 @@ test.each(cases)(
   async ({ seed, mode }) => {
     const random = seededRandom(seed).fork(mode);
     const plan = planFor(random);
-    const story = `${plan.map(({ clause }) => clause).join("; ")}\n${repeatCommand(seed, "packages/migration/src/shard/crash.long")}`;
+    const command = `SKEIN_SEEDS_FACTOR=2 ${repeatCommand(seed, "packages/migration/src/shard/crash.long")}`;
+    const story = `${plan.map(({ clause }) => clause).join("; ")}\n${command}`;
     const shards = [new Shard("a", "t1", 1), new Shard("a", "t2", 2), new Shard("b", "t1", 3), new Shard("c", "t1", 4)];
     // Without a key, a row that is applied twice stays twice.
     const columns = seed % 2 === 0 ? firstColumns.replace(" PRIMARY KEY", "") : firstColumns;
@@ -95,7 +96,8 @@ test.each(cases)(
       /^(?:use .*?; )?ALTER TABLE/.test(Info ?? ""),
     );
     // In optimistic mode, what is dropped before another shard has added it comes and goes again for that shard.
-    if (mode === "pessimistic" || !story.includes("DROP")) expect(alters, story).toHaveLength(changeCount);
+    if (mode === "pessimistic" || !story.includes("DROP"))
+      expect(alters, `${story}\n${alters.map(({ Info }) => Info).join("\n")}`).toHaveLength(changeCount);
   },
   600_000,
 );

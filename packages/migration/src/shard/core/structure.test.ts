@@ -1,7 +1,7 @@
 import { type ColumnDefinition, parseCreateTable, parseStatement } from "@skein/mysql";
 import { expect, test } from "vitest";
 import { describeChange } from "./change.ts";
-import { fillsAlike } from "./structure.ts";
+import { fillsAlike, isSameColumn } from "./structure.ts";
 
 test.each([
   ["0.1", false],
@@ -11,6 +11,18 @@ test.each([
   const sql = `CREATE TABLE t (a FLOAT DEFAULT ${value}, b DOUBLE DEFAULT ${value})`;
   const [float, double] = parseCreateTable(sql, { flavor: "mariadb", schema: "s" }).columns;
   expect(fillsAlike(float as ColumnDefinition, double as ColumnDefinition)).toBe(expected);
+});
+
+test.each([
+  ["bigint(20)", "bigint", true],
+  ["int(10) unsigned", "int unsigned", true],
+  ["int(10)", "int", false],
+  ["tinyint(1)", "tinyint", false],
+  ["tinyint(4)", "tinyint(1)", false],
+])("MariaDB's %s and MySQL's %s are the same column: %s", (mariadb, mysql, expected) => {
+  const column = (type: string, flavor: "mariadb" | "mysql") =>
+    parseCreateTable(`CREATE TABLE t (a ${type})`, { flavor, schema: "s" }).columns[0] as ColumnDefinition;
+  expect(isSameColumn(column(mariadb, "mariadb"), column(mysql, "mysql"))).toBe(expected);
 });
 
 test.each([

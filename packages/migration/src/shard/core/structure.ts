@@ -102,7 +102,9 @@ function columnForm(column: ColumnDefinition): string {
   let form = columnForms.get(column);
   if (form === undefined) {
     const { name, type, comment, invisible, attributes = [] } = column;
-    const typeForm = [typeText(column), type.length, type.zerofill === true];
+    // MariaDB prints an integer's default display width, and MySQL does not.
+    const length = type.length ?? typeFacts[type.name].displayWidths?.[type.unsigned === true ? 1 : 0];
+    const typeForm = [typeText(column), length, type.zerofill === true];
     form = JSON.stringify([name, typeForm, defaultText(column), comment, invisible === true, attributes]);
     columnForms.set(column, form);
   }
