@@ -1,10 +1,11 @@
 /** A migration cluster of real processes on loopback: dm-masters, dm-workers and dmctl, as an operator starts them. */
 
 import { writeFile } from "node:fs/promises";
-import { join, resolve } from "node:path";
+import { join } from "node:path";
 import { PassThrough, Readable } from "node:stream";
 import { json as readJson } from "node:stream/consumers";
 import { freePort, nodeWorld, terminalOf, type World } from "@skein/base";
+import { checkoutFolder } from "@skein/servers";
 import { runDmctl } from "../../packages/migration/src/control/dmctl.ts";
 import { createProcessCluster, type Process, type ProcessCluster } from "../../packages/migration/src/testing/processes.ts";
 import type { QueryStatusMessage } from "../../packages/migration/src/wire/messages.ts";
@@ -15,8 +16,6 @@ export interface Endpoint {
   readonly user: string;
   readonly password: string;
 }
-
-const root = resolve(import.meta.dirname, "../..");
 
 export class MigrationCluster implements AsyncDisposable {
   readonly world: World;
@@ -59,7 +58,7 @@ export class MigrationCluster implements AsyncDisposable {
     ...args: readonly string[]
   ): Promise<{ readonly code: number | null; readonly stdout: string; readonly stderr: string; readonly json: DmctlAnswer }> {
     const { code, stdout, stderr } = await this.world.processes.run(
-      join(root, "bin", "dmctl"),
+      join(checkoutFolder, "bin", "dmctl"),
       ["--master-addr", this.#masterAddresses, ...args],
       {
         cwd: this.folder,

@@ -2,16 +2,17 @@
 import { join } from "node:path";
 import type { World } from "@skein/base";
 import { checkoutFolder, findProgram, logEnd } from "@skein/servers";
-import type { Command, CommandContext, Io } from "../command.ts";
-import { parseFlags } from "../flags.ts";
-import { countReport, leftOut, progressOf, type SuiteCounts } from "./core/vitest-report.ts";
+import { type Command, type CommandContext, type Io, UsageError } from "../command.ts";
+import { numberFlag, parseFlags } from "../flags.ts";
+import { commitNumber, testsAffectedSince } from "./checkout.ts";
+import { describeTimes, type Timed } from "./core/describe-times.ts";
+import { type Shard, serverTests, shardOfCommit, shards } from "./core/shards.ts";
+import { countReport, finishedFiles, leftOut, type SuiteCounts } from "./core/vitest-report.ts";
 
 const folder = join(checkoutFolder, ".cache", "test");
 const suiteTimeoutMs = 60 * 60_000;
 const longSuiteTimeoutMs = 120 * 60_000;
-
-/** Estimated minutes on two idle cores, with `--long`. */
-const longMinutes: Readonly<Record<string, number>> = { simulation: 45, integration: 15, e2e: 80, clients: 8, "other servers": 6 };
+const longSeedsFactor = 20;
 const progressMs = 60_000;
 
 const fileName = (suite: string): string => suite.replaceAll(" ", "-");
@@ -21,24 +22,67 @@ interface Suite {
   readonly run: (context: CommandContext, logFile: string) => Promise<SuiteCounts>;
 }
 
+interface Run {
+  readonly suites: readonly Suite[];
+  /** Progress is reported every minute. */
+  readonly isLong: boolean;
+  /** The clients are built in the background. Otherwise their tests build what they need themselves. */
+  readonly isWhole: boolean;
+}
+
 export const testCommand: Command = {
   name: "test",
   parse(context) {
-    const { values, positionals: filters } = parseFlags(context.args, { long: { type: "boolean", default: false } });
-    return () => runSuites(context, filters, values.long);
+    const { values, positionals: filters } = parseFlags(context.args, {
+      changed: { type: "boolean", default: false },
+      since: { type: "string" },
+      long: { type: "boolean", default: false },
+      shard: { type: "string" },
+      "next-shard": { type: "boolean", default: false },
+    });
+    const since = values.since ?? (values.changed ? "HEAD" : null);
+    const shardNumber = values.shard === undefined ? null : numberFlag("shard", values.shard, { byDefault: 1, min: 1, max: shards.length });
+    const isShard = shardNumber !== null || values["next-shard"];
+    if ([filters.length > 0, since !== null, shardNumber !== null, values["next-shard"]].filter(Boolean).length > 1)
+      throw new UsageError("choose the tests in one way: by filters, by changes, or by one shard");
+    if (isShard && values.long) throw new UsageError("a shard is a part of the long suite already; leave out --long");
+    return async () => {
+      if (isShard) return runSuites(context, await shardRun(context, shardNumber));
+      return runSuites(context, since === null ? plainRun(filters, values.long) : await changedRun(context, since, values.long));
+    };
   },
 };
 
-async function runSuites(context: CommandContext, filters: readonly string[], isLong: boolean): Promise<number> {
+function plainRun(filters: readonly string[], isLong: boolean): Run {
+  const tests = testSuites(allProjects, filters, seedsEnv(isLong ? longSeedsFactor : 1));
+  if (filters.length > 0) return { suites: tests, isLong, isWhole: false };
+  return { suites: [...staticSuites, ...tests, ...(isLong ? [otherServersSuite(serverTests)] : [])], isLong, isWhole: true };
+}
+
+async function changedRun({ world, io }: CommandContext, since: string, isLong: boolean): Promise<Run> {
+  const files = (await testsAffectedSince(world, checkoutFolder, since)).filter((path) => isLong || !path.includes(".long."));
+  io.out(`test files that the changes since ${since} can affect: ${files.length}`);
+  // Without a filter, vitest would run everything.
+  return { suites: [...staticSuites, ...(files.length === 0 ? [] : plainRun(files, isLong).suites)], isLong, isWhole: false };
+}
+
+async function shardRun({ world, io }: CommandContext, chosen: number | null): Promise<Run> {
+  const number = chosen ?? shardOfCommit(await commitNumber(world, checkoutFolder));
+  const { title, projects, filters, seedsFactor, otherServersPart } = shards[number - 1] as Shard;
+  io.out(`shard ${number} of ${shards.length}: ${title}`);
+  const suites =
+    otherServersPart === undefined
+      ? testSuites(projects, filters, seedsEnv(seedsFactor))
+      : [otherServersSuite([`--shard=${otherServersPart}`, ...filters])];
+  return { suites, isLong: true, isWhole: false };
+}
+
+async function runSuites(context: CommandContext, { suites, isLong, isWhole }: Run): Promise<number> {
   const { io, world, signal } = context;
   await world.disk.makeFolder(folder);
-  const env: Record<string, string> = isLong ? { SKEIN_SEEDS_FACTOR: "20" } : {};
-  const suites = filters.length === 0 ? [...staticSuites, ...testSuites([], env)] : testSuites(filters, env);
-  if (filters.length === 0 && isLong) suites.push(testSuite("other servers", "integration", serverTests, otherServers));
-  if (filters.length === 0 && isLong)
-    io.out(`about ${Object.values(longMinutes).reduce((sum, each) => sum + each)} minutes on two idle cores`);
-  // With a filter, the client tests build what they need themselves.
-  using build = filters.length === 0 ? startClientBuild(context) : null;
+  using build = isWhole ? startClientBuild(context) : null;
+  const suiteTimes: Timed[] = [];
+  const fileTimes: Timed[] = [];
   let passed = 0;
   let failed = 0;
   const notRun: { name: string; reason: string }[] = [];
@@ -50,18 +94,22 @@ async function runSuites(context: CommandContext, filters: readonly string[], is
     const startedMs = world.clock.monotonicMs();
     if (suite.name === clientSuite) await build?.ended;
     signal.throwIfAborted();
-    using _progress = isLong ? reportProgress(context, suite.name, logFile, filters.length === 0) : null;
+    using _progress = isLong ? reportProgress(context, suite.name, logFile) : null;
     const counts = await suite.run(context, logFile);
-    const seconds = ((world.clock.monotonicMs() - startedMs) / 1000).toFixed(1);
-    if (counts.passed + counts.failed + counts.notRun.length > 0 || filters.length === 0)
-      io.out(`${suite.name.padEnd(12)} ${counts.failed === 0 ? "ok    " : "FAILED"} ${describe(counts)} (${seconds} s)`);
+    const ms = world.clock.monotonicMs() - startedMs;
+    if (counts.passed + counts.failed + counts.notRun.length === 0 && !isWhole) continue;
+    io.out(`${suite.name.padEnd(12)} ${counts.failed === 0 ? "ok    " : "FAILED"} ${describe(counts)} (${(ms / 1000).toFixed(1)} s)`);
     if (counts.failed > 0) await showFailure(world, io, counts, logFile);
-    notRun.push(...leftOut(await logEnd(world, logFile, Number.POSITIVE_INFINITY)));
+    const log = await logEnd(world, logFile, Number.POSITIVE_INFINITY);
+    suiteTimes.push({ name: suite.name, ms });
+    fileTimes.push(...finishedFiles(log).map((file) => ({ name: file.path, ms: file.ms })));
+    notRun.push(...leftOut(log));
     passed += counts.passed;
     failed += counts.failed;
     notRun.push(...counts.notRun);
     failures.push(...counts.failedNames.map((name) => `  ${suite.name}: ${name}`));
   }
+  io.out(describeTimes(suiteTimes, fileTimes).join("\n"));
   if (notRun.length > 0) io.out(`not run on this machine:\n${notRun.map(({ name, reason }) => `  ${name}: ${reason}`).join("\n")}`);
   // By now an early suite's failures have scrolled out of sight, or out of a truncated log.
   if (failures.length > 0) io.out(`failed:\n${failures.join("\n")}`);
@@ -69,18 +117,18 @@ async function runSuites(context: CommandContext, filters: readonly string[], is
   return failed === 0 ? 0 : 1;
 }
 
-/** Announces a suite of a long run, and reports its progress every minute. */
-function reportProgress({ world, io }: CommandContext, name: string, logFile: string, isWhole: boolean): Disposable {
-  const minutes = isWhole ? longMinutes[name] : undefined;
-  if (minutes !== undefined) io.out(`${name.padEnd(12)} begins, about ${minutes} minutes`);
+/** Reports the progress of a suite every minute. */
+function reportProgress({ world, io }: CommandContext, name: string, logFile: string): Disposable {
   const startedMs = world.clock.monotonicMs();
   let isOver = false;
   const report = async () => {
-    const { files, tests, failed } = progressOf(await logEnd(world, logFile, Number.POSITIVE_INFINITY));
+    const files = finishedFiles(await logEnd(world, logFile, Number.POSITIVE_INFINITY));
+    const tests = files.reduce((sum, file) => sum + file.tests, 0);
+    const failed = files.reduce((sum, file) => sum + file.failed, 0);
     const minutesSoFar = Math.round((world.clock.monotonicMs() - startedMs) / 60_000);
     if (!isOver)
       io.out(
-        `${name.padEnd(12)} ${minutesSoFar} min: ${files} files with ${tests} tests finished${failed === 0 ? "" : `, ${failed} failed`}`,
+        `${name.padEnd(12)} ${minutesSoFar} min: ${files.length} files with ${tests} tests finished${failed === 0 ? "" : `, ${failed} failed`}`,
       );
   };
   const next = () =>
@@ -199,12 +247,17 @@ const staticSuites: readonly Suite[] = [
   shell,
 ];
 
-/** The non-default releases (`packages/servers/src/releases.ts`), and the tests that use them. */
-const otherServers = { SKEIN_MARIADB: "mariadb-11", SKEIN_MYSQL: "mysql-8" };
-const serverTests = ["packages/servers", "packages/mysql", "packages/migration"];
+const allProjects = ["unit", "simulation", "integration", "e2e", clientSuite];
 
-function testSuites(filters: readonly string[], env: Readonly<Record<string, string>>): Suite[] {
-  return ["unit", "simulation", "integration", "e2e", clientSuite].map((project) => testSuite(project, project, filters, env));
+const seedsEnv = (factor: number): Record<string, string> => (factor > 1 ? { SKEIN_SEEDS_FACTOR: String(factor) } : {});
+
+/** Integration tests with the releases that are not the default (`packages/servers/src/releases.ts`). */
+function otherServersSuite(flags: readonly string[]): Suite {
+  return testSuite("other servers", "integration", flags, { SKEIN_MARIADB: "mariadb-11", SKEIN_MYSQL: "mysql-8" });
+}
+
+function testSuites(projects: readonly string[], filters: readonly string[], env: Readonly<Record<string, string>>): Suite[] {
+  return projects.map((project) => testSuite(project, project, filters, env));
 }
 
 /**

@@ -1,5 +1,5 @@
 import { expect, test } from "vitest";
-import { countReport, leftOut, progressOf } from "./vitest-report.ts";
+import { countReport, finishedFiles, leftOut } from "./vitest-report.ts";
 
 const missing =
   "CodedError: [code=90001:class=servers:scope=internal:level=high], Message: mysqld is not installed on this machine, Workaround: x";
@@ -40,7 +40,7 @@ test("counts what passed and failed, and lists what the machine cannot run", () 
   });
 });
 
-test("reads progress and skipped parts of tests from the log", () => {
+test("reads finished files and skipped parts of tests from the log", () => {
   const log = [
     " ✓ |e2e| tests/a.e2e.test.ts (13 tests) 435259ms",
     "   ✓ one of them 29777ms",
@@ -50,6 +50,10 @@ test("reads progress and skipped parts of tests from the log", () => {
     "left out: clock etcd: setting another program's clock takes root",
     "left out: clock etcd: setting another program's clock takes root",
   ].join("\n");
-  expect(progressOf(log)).toEqual({ files: 3, tests: 21, failed: 2 });
+  expect(finishedFiles(log)).toEqual([
+    { path: "tests/a.e2e.test.ts", tests: 13, failed: 0, ms: 435_259 },
+    { path: "tests/b.e2e.test.ts", tests: 7, failed: 2, ms: 14_011 },
+    { path: "tests/c.test.ts", tests: 1, failed: 0, ms: 3 },
+  ]);
   expect(leftOut(log)).toEqual([{ name: "clock etcd", reason: "setting another program's clock takes root" }]);
 });

@@ -52,15 +52,23 @@ export function countReport(text: string, root: string, log = ""): SuiteCounts {
   return { passed, failed: failedNames.length, notRun, failedNames };
 }
 
-/** Progress of a run, from the line that vitest prints for each finished file. */
-export function progressOf(log: string): { readonly files: number; readonly tests: number; readonly failed: number } {
-  let [files, tests, failed] = [0, 0, 0];
-  for (const [, count = "0", bad = "0"] of log.matchAll(/^ [✓❯] .*\.test\.ts \((\d+) tests?(?: \| (\d+) failed)?.*\)/gmu)) {
-    files++;
-    tests += Number(count);
-    failed += Number(bad);
-  }
-  return { files, tests, failed };
+export interface FinishedFile {
+  readonly path: string;
+  readonly tests: number;
+  readonly failed: number;
+  /** With its hooks, which the JSON report leaves out. */
+  readonly ms: number;
+}
+
+/** Reads the line that vitest prints for each finished file. */
+export function finishedFiles(log: string): FinishedFile[] {
+  const lines = log.matchAll(/^ [✓❯] (?:\|\w+\| )?(.*\.test\.ts) \((\d+) tests?(?: \| (\d+) failed)?[^)]*\)(?: (\d+)ms)?/gmu);
+  return [...lines].map(([, path = "", tests, failed = "0", ms = "0"]) => ({
+    path,
+    tests: Number(tests),
+    failed: Number(failed),
+    ms: Number(ms),
+  }));
 }
 
 /** Parts of a test that this machine cannot do; a test prints `left out: <what>: <why>`. */
