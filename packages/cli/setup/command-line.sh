@@ -31,8 +31,16 @@ read_command_line() {
   for argument; do
     case $argument in --help | -h) exec cat "$pages/$command.txt" ;; esac
   done
-  # The running playground checks these.
-  if [ "$command ${1:-}" = 'playground ctl' ]; then words=' ctl'; else read_arguments "$@"; fi
+  case "$command $*" in
+    # The running playground checks these.
+    'playground ctl' | 'playground ctl '*) words=' ctl' ;;
+    # A code may be negative, and a pasted message may contain any word.
+    'explain --'*) refuse_unknown "$1" ;;
+    'explain '*[0-9]*) ;;
+    'explain ') refuse 'give an error code or a message' ;;
+    'explain '*) refuse "no error code in: $*" ;;
+    *) read_arguments "$@" ;;
+  esac
 }
 
 read_arguments() {

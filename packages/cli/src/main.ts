@@ -6,6 +6,7 @@ import { testCommand } from "./check/test-command.ts";
 import { compareCommand } from "./compare/compare-command.ts";
 import { demoCommand } from "./demo/demo-command.ts";
 import { dscCommand } from "./dsc/dsc-command.ts";
+import { explainCommand } from "./explain/explain-command.ts";
 import { packageCommand } from "./package/package-command.ts";
 import { playgroundCommand } from "./playground/playground-command.ts";
 import { runSkein } from "./run-skein.ts";
@@ -17,6 +18,7 @@ await runSkein([
   playgroundCommand,
   certsCommand,
   dashboardCommand(process.env),
+  explainCommand,
   testCommand,
   benchCommand,
   packageCommand,

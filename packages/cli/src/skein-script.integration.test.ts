@@ -164,6 +164,7 @@ test.each([
   ["playground", ["iproute2"]],
   ["playground --pd 3", ["etcd-server", "iproute2"]],
   ["playground ctl --kill store-1", []],
+  ["explain -11901", []],
 ])("%s installs only what it needs", async (line, packages) => {
   expect(await skein(line)).toMatchObject({ code: 0, stdout: line === "setup" ? "" : `ran ${line}\n` });
   expect(await installed()).toEqual([...runtime, ...packages]);

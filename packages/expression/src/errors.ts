@@ -50,6 +50,12 @@ export const valueErrors = {
   incorrectLiteral: define(1525, "HY000", (type: string, value: ByteString) => `Incorrect ${type} value: ${quoted(value)}`),
   argumentCount: define(1582, "42000", (name: string) => `Incorrect parameter count in the call to native function '${name}'`),
   overflow: define(1690, "22003", (type: string, operation: string) => `${type} value is out of range in '${operation}'`),
+  unreadableRow: define(
+    1712,
+    "HY000",
+    (key: ByteString) =>
+      `The value of key ${Buffer.from(key, "latin1").toString("hex")} is not a valid row. Check whether a key-value client wrote to this table`,
+  ),
   invalidLogarithm: define(3020, "2201E", () => "Invalid argument for logarithm"),
   invalidJsonFor: define(3140, "22032", (reason: string, column: string) => `Invalid JSON text for column '${column}': ${reason}`),
   invalidJson: define(3141, "22032", (reason: string) => `Invalid JSON text in an argument: ${reason}`),

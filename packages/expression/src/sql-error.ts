@@ -14,6 +14,8 @@ export class SqlError extends Error {
 export interface SqlErrorDefinition<Args extends unknown[]> {
   (...args: Args): SqlError;
   readonly errno: number;
+  readonly sqlState: string;
+  readonly message: (...args: Args) => string;
   is(error: unknown): error is SqlError;
 }
 
@@ -24,6 +26,8 @@ export function defineSqlError<Args extends unknown[]>(
 ): SqlErrorDefinition<Args> {
   return Object.assign((...args: Args) => new SqlError(errno, sqlState, message(...args)), {
     errno,
+    sqlState,
+    message,
     is: (error: unknown): error is SqlError => error instanceof SqlError && error.errno === errno,
   });
 }

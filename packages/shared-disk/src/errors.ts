@@ -78,7 +78,7 @@ export const errors = {
   ),
   notMember: defineError(-11821, () =>
     text(
-      "the server at this address has another key; check the address, and that both hosts have the same shared disks",
+      "the server at this address has a different cluster key; check the address, and that both hosts have the same shared disks",
       "该地址上的服务器使用其他密钥；请检查地址，并确认两台主机使用相同的共享磁盘",
     ),
   ),

@@ -6,7 +6,7 @@
  * A row describes itself, so columns are added and dropped without rewriting it, and a reader skips what it does not need.
  */
 import type { ByteString } from "@skein/mysql";
-import { defineSqlError } from "../sql-error.ts";
+import { valueErrors } from "../errors.ts";
 import type { Value } from "../values/value.ts";
 import { type Handle, handleOfRecord } from "./keys.ts";
 
@@ -30,13 +30,6 @@ const nativeCopyMin = 24;
 const sharedOutput = Buffer.allocUnsafeSlow(64 * 1024);
 const doubleBytes = Buffer.alloc(8);
 
-const unreadableRow = defineSqlError(
-  1712,
-  "HY000",
-  (key: ByteString) =>
-    `The value of key ${Buffer.from(key, "latin1").toString("hex")} is not a valid row. Check whether a key-value client wrote to this table`,
-);
-
 export function encodeRow(columnIds: readonly number[], values: readonly Value[]): ByteString {
   return encode(null, columnIds, values);
 }
@@ -58,7 +51,7 @@ export function rowDecoder(columns: readonly StoredColumn[]): RowDecoder {
   const handleAt = positions[handleColumnId + 1];
   return (key, value) => {
     const row = blank.slice();
-    if (!readColumns(value, positions, columns.length - repeats.length, row)) throw unreadableRow(key);
+    if (!readColumns(value, positions, columns.length - repeats.length, row)) throw valueErrors.unreadableRow(key);
     if (handleAt !== undefined) row[handleAt] ??= handleOfRecord(key);
     for (const { from, to } of repeats) row[to] = row[from] ?? null;
     return row;

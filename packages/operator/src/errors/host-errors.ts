@@ -75,7 +75,7 @@ export const hostErrors = {
   locked: error(
     80230,
     (cluster: string, holder: string) => `cluster ${cluster} is being changed by ${holder}`,
-    "Wait for that command to finish, or stop it. The lock ends with its process.",
+    "Wait for that command to finish, or stop it. The lock is released when its process exits.",
   ),
   cannotLock: error(
     80231,

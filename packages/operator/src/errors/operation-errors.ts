@@ -42,7 +42,7 @@ export const operationErrors = {
     (name: string) => `cluster \`${name}\` has no unfinished operation`,
     "Run `audit` to see earlier operations.",
   ),
-  committed: error(80312, (command: string) => `\`${command}\` has gone too far to be undone`, "Complete it with `resume <cluster-name>`."),
+  committed: error(80312, (command: string) => `\`${command}\` can no longer be rolled back`, "Complete it with `resume <cluster-name>`."),
   stepFailed: error(
     80313,
     (step: string, output: string) => `failed to ${step}: ${output}`,
@@ -66,7 +66,7 @@ export const operationErrors = {
   hostConflict: error(
     80317,
     (host: string, problem: string) => `cannot deploy to ${host}: ${problem}`,
-    "Choose another port or host, or remove what is in the way. Nothing was changed.",
+    "Choose another port or host, or remove the conflicting service or files. Nothing was changed.",
   ),
   notServing: error(
     80318,
@@ -102,7 +102,7 @@ export const operationErrors = {
   rootHasPassword: error(
     80324,
     () => "the cluster is started, but --init changed nothing: root already has a password",
-    "The cluster's first start has shown it. To change the password, log in and run ALTER USER.",
+    "The password was printed at the cluster's first start. To change the password, log in and run ALTER USER.",
   ),
   rootLoginFailed: error(
     80325,
@@ -112,6 +112,6 @@ export const operationErrors = {
   rootPasswordUnconfirmed: error(
     80326,
     (instance: string) => `tidb ${instance} did not confirm root's new password`,
-    "Keep the password shown above and repeat `start --init`. If root then already has a password, it is that one.",
+    "Keep the password shown above and repeat `start --init`. If that reports an existing password, it is the one shown above.",
   ),
 };

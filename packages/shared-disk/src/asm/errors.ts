@@ -4,7 +4,10 @@ import { text } from "../text.ts";
 export const asmErrors = {
   notFolder: defineError(-11002, (path: string) => text(`[${path}] is not a directory`, `[${path}]不是目录`)),
   cannotTruncate: defineError(-11004, (path: string) =>
-    text(`[${path}] is smaller than that; use extend to`, `[${path}]小于该大小，请使用 extend to`),
+    text(
+      `[${path}] is smaller than the requested size; to enlarge it, use alter asmfile with extend to`,
+      `[${path}]小于该大小，请使用 extend to`,
+    ),
   ),
   groupExists: defineError(-11007, (name: string) => text(`disk group [${name}] already exists`, `磁盘组[${name}]已经存在`)),
   diskUsed: defineError(-11008, (path: string) => text(`disk [${path}] is already used; see lsdsk`, `磁盘[${path}]已被使用，请查看 lsdsk`)),
@@ -40,7 +43,7 @@ export const asmErrors = {
   ),
   interrupted: defineError(-11019, () =>
     text(
-      "the ASM control node failed during the command; check its effect, then repeat it",
+      "the ASM control node failed during the command; check whether the command took effect before you repeat it",
       "命令执行期间 ASM 控制节点故障，请确认结果后重试",
     ),
   ),
@@ -57,7 +60,7 @@ export const asmErrors = {
   ),
   diskHasLeft: defineError(-11036, (path: string, group: string) =>
     text(
-      `disk [${path}] has left group [${group}], and can be used again only while the database is stopped; add another disk`,
+      `disk [${path}] was removed from group [${group}], and can be reused only while the database is stopped; add another disk`,
       `磁盘[${path}]已退出磁盘组[${group}]，只有停止数据库后才能再次使用；请添加其他磁盘`,
     ),
   ),
@@ -67,7 +70,9 @@ export const asmErrors = {
   tooManyGroups: defineError(-11043, () =>
     text("there are already 124 disk groups; add the disk to one of them", "磁盘组已达 124 个，请将磁盘加入现有磁盘组"),
   ),
-  noMalPath: defineError(-11044, (file: string) => text(`set DMDCR_MAL_PATH in ${file}`, `请在 ${file} 中配置 DMDCR_MAL_PATH`)),
+  noMalPath: defineError(-11044, (file: string) =>
+    text(`${file} has no DMDCR_MAL_PATH; set it to the path of dmasvrmal.ini`, `请在 ${file} 中配置 DMDCR_MAL_PATH`),
+  ),
   pathTooLong: defineError(-11048, (path: string) => text(`path [${path}] is longer than 256 bytes`, `路径[${path}]超过 256 字节`)),
   duplicateName: defineError(-11058, (name: string) =>
     text(
@@ -79,7 +84,7 @@ export const asmErrors = {
     text(`disk group [${name}] has too many files; delete some`, `磁盘组[${name}]文件过多，请删除部分文件`),
   ),
   notReady: defineError(-11071, () =>
-    text("the ASM cluster is changing; try again, or run why in dmcssm", "ASM 集群状态正在变化，请重试或在 dmcssm 执行 why"),
+    text("the ASM cluster is being reconfigured; try again, or run why in dmcssm", "ASM 集群状态正在变化，请重试或在 dmcssm 执行 why"),
   ),
   tooSmall: defineError(-11100, (name: string, neededMb: number, freeMb: number) =>
     text(
@@ -101,7 +106,7 @@ export const asmErrors = {
   ),
   lastCopy: defineError(-11101, (disks: string) =>
     text(
-      `the only current copy of some data is on [${disks}]; keep or restore access to it`,
+      `the only current copy of some data is on [${disks}]; keep that disk in the group, or reconnect it`,
       `部分数据的唯一有效副本位于[${disks}]，请保持或恢复对它的访问`,
     ),
   ),
@@ -110,7 +115,7 @@ export const asmErrors = {
   ),
   olderGroup: defineError(-11108, () =>
     text(
-      "the running ASM servers are of an older release; stop the whole cluster, and start every node with this one",
+      "the running ASM servers are of an older release; stop the whole cluster, and start every node with this release",
       "正在运行的 ASM 服务器是旧版本；请停止整个集群，再用当前版本启动所有节点",
     ),
   ),

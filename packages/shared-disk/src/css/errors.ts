@@ -6,7 +6,7 @@ export const cssErrors = {
     text("10 monitors are already connected; close one of them", "已有 10 个监视器连接，请先关闭一个"),
   ),
   notControl: defineError(-1023, () =>
-    text("only the control CSS can do this; show names it", "只有 CSS 控制节点可以执行此命令，请用 show 查看"),
+    text("only the control CSS can do this; run show to find it", "只有 CSS 控制节点可以执行此命令，请用 show 查看"),
   ),
   databaseActive: defineError(-1037, (group: string) =>
     text(`DB nodes are active; run ep stop ${group} first`, `存在活动的 DB 节点，请先执行 ep stop ${group}`),
@@ -19,13 +19,19 @@ export const cssErrors = {
   ),
   autoCheckOff: defineError(-1052, () => text("auto check is off; run css startup first", "CSS 自动监控已关闭，请先执行 css startup")),
   controlChanged: defineError(-1059, () =>
-    text("the control CSS changed during the command; check its effect with show", "CSS 控制节点发生变化，命令被中断，请用 show 确认结果"),
+    text(
+      "the control CSS changed during the command; run show to see whether the command took effect",
+      "CSS 控制节点发生变化，命令被中断，请用 show 确认结果",
+    ),
   ),
   notWaiting: defineError(-1069, (group: string) =>
     text(`${group} is not waiting for missing nodes; run why`, `${group} 不处于等待节点启动的状态，请执行 why`),
   ),
   autoCheckOn: defineError(-1070, () =>
-    text("auto check is on, so CSS does this by itself; css stop turns it off", "CSS 自动监控已打开，不允许手动执行，可用 css stop 关闭"),
+    text(
+      "auto check is on, so CSS does this automatically; to do it by hand, run css stop first",
+      "CSS 自动监控已打开，不允许手动执行，可用 css stop 关闭",
+    ),
   ),
   inProcedure: defineError(-1071, (group: string) =>
     text(`${group} is starting, stopping or handling a failure; wait, or run why`, `${group} 正在启动、退出或故障处理，请等待或执行 why`),
@@ -44,7 +50,7 @@ export const cssErrors = {
     ),
   ),
   unknownNode: defineError(-1081, (seqno: number) =>
-    text(`the cluster has no node ${seqno}; show lists the seqnos`, `集群中没有节点 ${seqno}，请用 show 查看`),
+    text(`the cluster has no node ${seqno}; run show to list the node numbers`, `集群中没有节点 ${seqno}，请用 show 查看`),
   ),
   noActiveEndpoint: defineError(-1083, (name: string) => text(`${name} is not running`, `${name} 未在运行`)),
   busy: defineError(-1089, () => text("another command is running; repeat this one when it has ended", "有其他命令正在执行，请稍后重试")),
@@ -72,7 +78,7 @@ export const cssErrors = {
   ),
   notFenced: defineError(-11817, (next: Text) =>
     text(
-      `it is expelled but may still write to the shared disks, so the database may not answer; ${next.en}`,
+      `the node is expelled but may still write to the shared disks, so the database may not answer; ${next.en}`,
       `已被踢出，但仍可能写共享存储，数据库可能因此没有响应；${next.zh}`,
     ),
   ),
@@ -84,7 +90,7 @@ export const cssErrors = {
   ),
   loginNeeded: defineError(-11822, () =>
     text(
-      "nothing was changed: this machine is no node of the cluster; first type login ASMSYS/password, or run dmcssm on a node",
+      "nothing was changed: this machine is not a node of the cluster; first run login ASMSYS/password, or run dmcssm on a node",
       "未做任何修改: 本机不是集群节点；请先执行 login ASMSYS/密码，或在集群节点上运行 dmcssm",
     ),
   ),

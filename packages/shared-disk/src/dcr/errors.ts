@@ -22,7 +22,7 @@ export const dcrErrors = {
   ),
   notExported: defineError(-802, (file: string) =>
     text(
-      `${file} has no DCR_GRP_ERR_EP_ARR; import a file that export wrote`,
+      `${file} has no DCR_GRP_ERR_EP_ARR; import a file that export dcrdisk wrote`,
       `非法 INT 配置参数: ${file} 缺少 DCR_GRP_ERR_EP_ARR，请使用 export 导出的文件`,
     ),
   ),
@@ -111,10 +111,12 @@ export const dcrErrors = {
       `${total} 块 DCR/VOTE 磁盘中只有 ${usable} 块可用(${reason})，请检查共享存储`,
     ),
   ),
-  diskCount: defineError(-11808, () => text("name 1, 3 or 5 different DCRV disks", "请指定 1、3 或 5 块不同的 DCRV 磁盘")),
+  diskCount: defineError(-11808, () =>
+    text("wrong number of DCRV disks; name 1, 3 or 5 different ones", "请指定 1、3 或 5 块不同的 DCRV 磁盘"),
+  ),
   diskHangs: defineError(-11809, (paths: string) =>
     text(
-      `${paths} does not answer, and its disk group waits for it; repair its path, or make the operating system fail its calls`,
+      `${paths} does not answer, and its disk group waits for it; repair its storage path, or make the operating system time out its I/O`,
       `${paths} 没有响应，其磁盘组正在等待；请修复其链路，或让操作系统对其 I/O 返回错误`,
     ),
   ),
@@ -125,6 +127,6 @@ export const dcrErrors = {
     ),
   ),
   unknownGroup: defineError(-1019, (name: string, known: string) =>
-    text(`there is no group ${name}; the groups are ${known}`, `非法的组名 ${name}，现有的组: ${known}`),
+    text(`there is no group ${name}; choose one of ${known}`, `非法的组名 ${name}，现有的组: ${known}`),
   ),
 };

@@ -25,7 +25,7 @@ export const memberErrors = {
   ),
   stopWithoutCss: defineError(-11815, (name: string) =>
     text(
-      `${name} exits without a checkpoint because no dmcss ordered its stop; the next start recovers it. Stop dmcss last`,
+      `${name} exits without a checkpoint because no dmcss is running to coordinate its shutdown, and will recover at its next start; next time, stop dmcss last`,
       `没有 dmcss 响应退出请求，${name} 未做检查点即退出，下次启动时自动恢复。请最后退出 dmcss`,
     ),
   ),

@@ -270,7 +270,7 @@ describe("failures", () => {
     const cluster = await runningCluster();
     cluster.unplugged.add(1);
     await cluster.type("CSS1", "set master force");
-    expect(await cluster.monitor("why")).toMatch(/CSS1 keeps control through the shared disks, but does not answer at 10.0.2.102/);
+    expect(await cluster.monitor("why")).toMatch(/CSS1 is still the control CSS, but does not answer at 10.0.2.102/);
   });
 
   test("a lost network, a silent host and a cluster that has ended are reported in DM's words", async () => {

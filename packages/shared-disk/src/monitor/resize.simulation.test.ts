@@ -37,7 +37,7 @@ describe("extend dcrdisk", () => {
     expect(await cluster.monitor("show")).not.toContain("CSS2");
     cluster.start("CSS2");
     await cluster.pass(1);
-    expect(cluster.process("CSS2").output()).toContain("node 2 not admitted yet: run extend node");
+    expect(cluster.process("CSS2").output()).toContain("node 2 not admitted yet; run extend node");
     await cluster.asmcmd("extend dcrdisk '/dev/raw/raw1' cancel");
     expect(await cluster.monitor("extend node")).toMatch(/DCR holds no new node.*\[-1105\]/s);
   });

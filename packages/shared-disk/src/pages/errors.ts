@@ -16,13 +16,13 @@ export const pageErrors = {
   ),
   damagedLog: defineError(-11902, (path: string, offset: number) =>
     text(
-      `the redo in ${path} is damaged from byte ${offset} on; check the disks, or give up its commits with dmserver -SALVAGE`,
+      `the redo in ${path} is damaged from byte ${offset} on; check the disks, or discard the commits from there on with dmserver -SALVAGE`,
       `${path} 中从字节 ${offset} 起的联机日志已损坏；请检查磁盘，或用 dmserver -SALVAGE 放弃其中的提交`,
     ),
   ),
   damagedLogHeader: defineError(-11902, (path: string) =>
     text(
-      `the redo file ${path} has no valid header; check the paths in dm.ctl and the disks, or give up its commits with dmserver -SALVAGE`,
+      `the redo file ${path} has no valid header; check the paths in dm.ctl and the disks, or discard its commits with dmserver -SALVAGE`,
       `联机日志 ${path} 的文件头无效；请检查 dm.ctl 中的路径和磁盘，或用 dmserver -SALVAGE 放弃其中的提交`,
     ),
   ),
@@ -34,7 +34,7 @@ export const pageErrors = {
   ),
   lostLogFile: defineError(-11902, (path: string) =>
     text(
-      `the redo file ${path} is gone; put it back, or create it with create asmfile and give up its commits with dmserver -SALVAGE`,
+      `the redo file ${path} is missing; restore it, or create it with create asmfile and discard its commits with dmserver -SALVAGE`,
       `联机日志 ${path} 已丢失；请将其恢复，或用 create asmfile 重建后以 dmserver -SALVAGE 放弃其中的提交`,
     ),
   ),

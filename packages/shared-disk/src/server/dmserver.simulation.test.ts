@@ -301,7 +301,9 @@ test("a disk that has left its group is refused while servers may still write to
   await database.cluster.asmcmd(`create emptyfile ${disk} size 64`, `create asmdisk ${disk} 'DATA2'`);
   const alter = (verb: string) => `alter diskgroup DMDATA ${verb} asmdisk ${disk}`;
   const input = [alter("add"), alter("drop"), "wait diskgroup DMDATA", alter("add")];
-  expect(await database.cluster.run(runDmasmtool, { argv: [example.dcrIni], input })).toMatch(/-11036.*has left group.*add another disk/);
+  expect(await database.cluster.run(runDmasmtool, { argv: [example.dcrIni], input })).toMatch(
+    /-11036.*was removed from group.*add another disk/,
+  );
 });
 
 test("dm.ctl cannot be removed while it is in use, is read from a mirror, and keeps the logs that hold commits", async () => {
@@ -502,7 +504,7 @@ test("why tells when the archive is stuck, and a lost redo file needs a salvage 
   await asmtool("delete asmfile '+DMLOG/log/DSC1_log01.log'");
   cluster.start("DSC0", "DSC1");
   await cluster.until(() => !cluster.running().some((name) => name.startsWith("DSC")));
-  expect(await cluster.monitor("why")).toContain("the redo file +DMLOG/log/DSC1_log01.log is gone");
+  expect(await cluster.monitor("why")).toContain("the redo file +DMLOG/log/DSC1_log01.log is missing");
   await asmtool("create asmfile '+DMLOG/log/DSC1_log01.log' size 64");
   database.serverOptions.push("-SALVAGE");
   await bringUp(cluster, [0, 1]);

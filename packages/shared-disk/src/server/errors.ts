@@ -14,7 +14,7 @@ export const serverErrors = {
   ),
   noLogSet: defineError(-11805, (seqno: number) =>
     text(
-      `no redo log set for node ${seqno} in dm.ctl; there is nothing to drop, and a new node needs ALTER DATABASE ADD NODE LOGFILE`,
+      `no redo log set for node ${seqno} in dm.ctl; for a new node, run ALTER DATABASE ADD NODE LOGFILE`,
       `dm.ctl 中没有节点 ${seqno} 的日志，无需删除；新增节点须先执行 ALTER DATABASE ADD NODE LOGFILE`,
     ),
   ),
@@ -32,11 +32,13 @@ export const serverErrors = {
   ),
   notInSync: defineError(-12011, (own: string, others: string) =>
     text(
-      `dm.ini has ${own}, but the running nodes have ${others}; MUST_SYNC parameters must be equal`,
+      `dm.ini has ${own}, but the running nodes have ${others}; set this MUST_SYNC parameter to the same value on all nodes`,
       `dm.ini 中为 ${own}，而运行中的节点为 ${others}；MUST_SYNC 参数必须一致`,
     ),
   ),
-  standby: defineError(-12012, () => text("a STANDBY database is read-only; change its mode in MOUNT", "STANDBY 模式下不能修改数据")),
+  standby: defineError(-12012, () =>
+    text("a STANDBY database is read-only; run ALTER DATABASE MOUNT, then NORMAL or PRIMARY, then OPEN", "STANDBY 模式下不能修改数据"),
+  ),
   badLogFile: defineError(-12013, (path: string) =>
     text(
       `the log file ${path} needs an ASM path of its own and a SIZE of 64 to 8192`,
@@ -45,7 +47,7 @@ export const serverErrors = {
   ),
   unusedLogSet: defineError(-12014, (seqno: number) =>
     text(
-      `node ${seqno} has other log files but is not in the cluster; add it, or run ALTER DATABASE DROP NODE LOGFILE ${seqno}`,
+      `node ${seqno} is not in the cluster, but already has different log files; add the node with those, or run ALTER DATABASE DROP NODE LOGFILE ${seqno}`,
       `节点 ${seqno} 已有日志但不在集群中，请先增加该节点，或执行 ALTER DATABASE DROP NODE LOGFILE ${seqno}`,
     ),
   ),
@@ -65,7 +67,7 @@ export const serverErrors = {
   ),
   otherArchive: defineError(-12020, (name: string, folder: string) =>
     text(
-      `${name} archives to ${folder}; make that its ARCH_INCOMING_PATH in dmarch.ini`,
+      `${name} archives to ${folder}; set its ARCH_INCOMING_PATH in dmarch.ini to that directory`,
       `${name} 的归档目录为 ${folder}，请修改 dmarch.ini 中的 ARCH_INCOMING_PATH`,
     ),
   ),
@@ -73,7 +75,7 @@ export const serverErrors = {
     text(`${name} is not a parameter; see V$DM_INI`, `参数 ${name} 不存在，参见 V$DM_INI`),
   ),
   staticParameter: defineError(-12022, (name: string) =>
-    text(`${name} changes only with a restart; use scope 2`, `${name} 是静态参数，请使用 SCOPE 2`),
+    text(`${name} is a static parameter; set it with scope 2, then restart the server`, `${name} 是静态参数，请使用 SCOPE 2`),
   ),
   foreignLogFile: defineError(-12023, (path: string) =>
     text(
@@ -91,6 +93,9 @@ export const serverErrors = {
     text("the database is not in NORMAL mode; run ALTER DATABASE NORMAL", "数据库不处于 NORMAL 模式，请执行 ALTER DATABASE NORMAL"),
   ),
   malMoved: defineError(-12019, (name: string, file: string) =>
-    text(`${file} changes the address of the running ${name}; put it back`, `${file} 修改了运行中的 ${name} 的地址，请恢复`),
+    text(
+      `${file} changes the address of ${name}, which is running; restore the previous address`,
+      `${file} 修改了运行中的 ${name} 的地址，请恢复`,
+    ),
   ),
 };

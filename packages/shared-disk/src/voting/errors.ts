@@ -9,7 +9,7 @@ export const votingErrors = {
     ),
   ),
   notAdmitted: defineError(-11810, (seqno: number) =>
-    text(`node ${seqno} not admitted yet: run extend node in dmcssm`, `节点 ${seqno} 尚未加入集群，请在 dmcssm 执行 extend node`),
+    text(`node ${seqno} not admitted yet; run extend node in dmcssm`, `节点 ${seqno} 尚未加入集群，请在 dmcssm 执行 extend node`),
   ),
   unknownSeqno: defineError(-11811, (seqno: number, group: string) =>
     text(
@@ -19,7 +19,7 @@ export const votingErrors = {
   ),
   regionOwned: defineError(-11812, (seqno: number, pid: number, host: string) =>
     text(
-      `region ${seqno} is owned by pid ${pid} on host ${host}: this server is already running, unless DMDCR_SEQNO is wrong`,
+      `region ${seqno} is owned by pid ${pid} on host ${host}, so this server is already running; stop that process, or correct DMDCR_SEQNO`,
       `区域 ${seqno} 已被主机 ${host} 上的进程 ${pid} 占用: 该服务已在运行，或 DMDCR_SEQNO 有误`,
     ),
   ),
@@ -30,6 +30,6 @@ export const votingErrors = {
     ),
   ),
   connectionLost: defineError(-1004, (name: string) =>
-    text(`${name} does not answer; check the command's effect with show`, `与 ${name} 的连接中断，请用 show 确认命令结果`),
+    text(`${name} does not answer; run show to see whether the command took effect`, `与 ${name} 的连接中断，请用 show 确认命令结果`),
   ),
 };
