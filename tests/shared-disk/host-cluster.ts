@@ -19,14 +19,32 @@ ARCH_DEST = DSC${other}
 ARCH_INCOMING_PATH = +DMDATA/arch/DSC${other}
 `;
 
-/** An elaborate one has mirrors, archives and a private network that the control machine cannot reach. */
-export async function hostCluster(hosts: TestHosts, { isElaborate = false } = {}) {
-  const layout = { nodes: 2, isMirrored: isElaborate, diskCheckSeconds: 60, logSizeMb: 256, restartSeconds: 0 };
+/** What the manual asks of every host. `run` runs a script as the user `admin`, in /home/data. */
+export async function prepareHosts(hosts: TestHosts, { hasPrivateNetwork = false } = {}) {
   const { world, addresses } = hosts;
   const shared = join(hosts.folder, "shared");
   const address = (seqno: number) => addresses[seqno] ?? "";
   const run = (seqno: number, script: string) =>
     hosts.on(address(seqno), `runuser -u admin -- bash -ec ${quote(`PATH=/opt/dmdbms/bin:$PATH; cd /home/data; ${script}`)}`);
+  const install = (seqno: number) =>
+    hosts.on(
+      address(seqno),
+      "mkdir /opt; tar -xzf /mnt/shared/skein-*.tar.gz -C /opt; mv /opt/skein /opt/dmdbms; chown -R admin: /opt/dmdbms",
+    );
+  const attachDisks = (seqno: number) => hosts.on(address(seqno), "rm -rf /dev/raw; ln -s /mnt/shared/raw /dev/raw");
+
+  const [archive = ""] = await Array.fromAsync(makeArchives(world, ["skein"], shared));
+  for (const host of addresses) await hosts.on(host, "install -d -o admin /home/data");
+  for (const [seqno, host] of hasPrivateNetwork ? addresses.entries() : [])
+    await hosts.on(host, `ip address add ${files.innerHost(seqno)}/24 dev $(ip -o address show to ${host} | cut -d' ' -f2)`);
+  return { archive, address, run, install, attachDisks };
+}
+
+/** An elaborate one has mirrors, archives and a private network that the control machine cannot reach. */
+export async function hostCluster(hosts: TestHosts, { isElaborate = false } = {}) {
+  const layout = { nodes: 2, isMirrored: isElaborate, diskCheckSeconds: 60, logSizeMb: 256, restartSeconds: 0 };
+  const { world } = hosts;
+  const { archive, address, run, install, attachDisks } = await prepareHosts(hosts, { hasPrivateNetwork: isElaborate });
   const write = (seqno: number, name: string, content: string) =>
     run(seqno, `printf %s ${quote(isElaborate ? content : content.replaceAll("10.0.2.", "203.0.113."))} >${name}`);
   const start = (line: (seqno: number) => string, ready: string) =>
@@ -38,18 +56,8 @@ export async function hostCluster(hosts: TestHosts, { isElaborate = false } = {}
         ),
       ),
     );
-  const install = (seqno: number) =>
-    hosts.on(
-      address(seqno),
-      "mkdir /opt; tar -xzf /mnt/shared/skein-*.tar.gz -C /opt; mv /opt/skein /opt/dmdbms; chown -R admin: /opt/dmdbms",
-    );
-  const attachDisks = (seqno: number) => hosts.on(address(seqno), "rm -rf /dev/raw; ln -s /mnt/shared/raw /dev/raw");
 
-  const [archive = ""] = await Array.fromAsync(makeArchives(world, ["skein"], shared));
   await world.processes.run("tar", ["-xzf", archive, "-C", hosts.folder]);
-  for (const host of addresses) await hosts.on(host, "install -d -o admin /home/data");
-  for (const [seqno, host] of isElaborate ? addresses.entries() : [])
-    await hosts.on(host, `ip address add ${files.innerHost(seqno)}/24 dev $(ip -o address show to ${host} | cut -d' ' -f2)`);
   for (const seqno of [0, 1]) {
     await install(seqno);
     await attachDisks(seqno);

@@ -25,7 +25,7 @@ async function harming(victim: LocalNode | null, harm: (others: LocalNode[]) => 
   expect(failures()).toEqual(before);
 }
 
-/** Runs the commands of a runbook section: its first block in dmasmcmdm, and a second one in dmasmtoolm. */
+/** Runs the commands of a section of the troubleshooting page: its first block in dmasmcmdm, and a second one in dmasmtoolm. */
 async function followRunbook(heading: string, blockCount: number): Promise<void> {
   const page = await readFile(join(skeinFolder(), "docs/shared-disk/troubleshooting.md"), "utf8");
   const blocks = page.slice(page.indexOf(`## ${heading}`)).match(/(^ASM> .*\n)+/gm) ?? [];

@@ -8,8 +8,10 @@ const { processes } = nodeWorld();
 const playground = [join(checkoutFolder, "packages/cli/src/main.ts"), "playground"];
 const name = `--name=dsc-${process.pid}`;
 
-test("the quick start works, on mirrored disks", { timeout: 300_000 }, async () => {
-  const child = processes.spawn(process.execPath, [...playground, name, "--shared-disk", "--mirrored"]);
+test("the quick start's playground works, on mirrored disks", { timeout: 300_000 }, async () => {
+  const page = await readFile(join(checkoutFolder, "docs/shared-disk/quick-start.md"), "utf8");
+  const flags = /(?<=playground )--[^#\n]+/.exec(page)?.[0].trim().split(" ") ?? [];
+  const child = processes.spawn(process.execPath, [...playground, name, ...flags, "--mirrored"]);
   onTestFinished(async () => {
     child.kill("SIGINT");
     await child.exited;
@@ -22,7 +24,6 @@ test("the quick start works, on mirrored disks", { timeout: 300_000 }, async () 
   await expect.poll(() => output, { timeout: 120_000 }).toMatch(/control it|skein:/);
   expect(output).toContain("ready");
 
-  const page = await readFile(join(checkoutFolder, "docs/shared-disk/quick-start.md"), "utf8");
   const orders = page.match(/(?<=playground ctl )[^#\n]+/g) ?? [];
   expect(orders).toHaveLength(5);
   const ctl = (order: string) => processes.run(process.execPath, [...playground, "ctl", name, ...order.trim().split(" ")]);

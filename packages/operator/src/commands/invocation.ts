@@ -42,7 +42,7 @@ export function parseInvocation(kind: Kind, commands: readonly Command[], argv: 
   return invocation;
 }
 
-function commandsOf(kind: Kind, commands: readonly Command[]): Command[] {
+export function commandsOf(kind: Kind, commands: readonly Command[]): Command[] {
   return commands
     .filter(({ kinds }) => kinds?.includes(kind) ?? true)
     .map((command) => ({

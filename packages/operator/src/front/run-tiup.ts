@@ -52,7 +52,7 @@ const about = `Installs and runs Skein's components.
   tiup playground                     Start a cluster on this machine
   tiup <component>[:version] [args]   Run a component from the mirror, such as dmctl`;
 
-const rootCommand = (args: readonly string[]) =>
+export const rootCommand = (args: readonly string[]) =>
   ({
     usage: "tiup",
     about,

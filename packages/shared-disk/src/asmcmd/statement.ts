@@ -1,4 +1,12 @@
 import { wordsOf } from "../config/console.ts";
+import type { Language, Text } from "../text.ts";
+
+/** A console's commands by their forms, each with its line of help. The first form that matches is run. */
+export type CommandTable<Run> = Readonly<Record<string, readonly [about: Text, run: Run]>>;
+
+export function helpOf(commands: CommandTable<unknown>, language: Language): string {
+  return [...Object.entries(commands).map(([form, [about]]) => `${form}\n    ${about[language]}`), "exit"].join("\n");
+}
 
 /** The values of a statement, by the placeholders of its form. Those of an absent optional part are "". */
 export interface Values {

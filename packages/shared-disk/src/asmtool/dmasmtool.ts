@@ -1,7 +1,7 @@
 import { Secret } from "@skein/base";
 import { type AsmClient, connectOnceStarted } from "../asm/asm-client.ts";
 import { asmErrors } from "../asm/errors.ts";
-import { matchStatement } from "../asmcmd/statement.ts";
+import { helpOf, matchStatement } from "../asmcmd/statement.ts";
 import { type Arguments, readArguments } from "../config/arguments.ts";
 import { runConsole, withoutPasswords } from "../config/console.ts";
 import { type DcrIni, dcrIniOf } from "../config/dcr-ini.ts";
@@ -45,16 +45,31 @@ export async function runDmasmtool(plain: Tool): Promise<number> {
   const commands: Commands = {
     ...groupCommands,
     ...fileCommands,
-    "iotest [diskgroup=<group>] [asmfile=<path>] [size=<mb>]": testIo,
-    "spool off": () => spool.stop(),
-    "spool <file> [<mode>]": (_, values) => spool.start(values.one("file"), values.one("mode")),
-    "password <new>": (_, values) => changePassword(tool, ini.dcrPaths, new Secret(values.one("new"))),
-    login: async () => {
-      const client = await logIn(tool, ini, args);
-      await session.client[Symbol.asyncDispose]();
-      session.client = client;
-    },
-    help: () => tool.say([...Object.keys(commands), "exit"].join("\n")),
+    "iotest [diskgroup=<group>] [asmfile=<path>] [size=<mb>]": [
+      text("measure sequential and random I/O on a temporary file", "用临时文件测试顺序和随机 I/O"),
+      testIo,
+    ],
+    "spool off": [text("stop copying the output", "停止保存输出"), () => spool.stop()],
+    "spool <file> [<mode>]": [
+      text(
+        "copy the output to a file on the host; the mode is create, replace or append",
+        "将输出保存到主机上的文件；mode 为 create、replace 或 append",
+      ),
+      (_, values) => spool.start(values.one("file"), values.one("mode")),
+    ],
+    "password <new>": [
+      text("change the password of ASMSYS", "修改 ASMSYS 的密码"),
+      (_, values) => changePassword(tool, ini.dcrPaths, new Secret(values.one("new"))),
+    ],
+    login: [
+      text("connect again", "重新连接"),
+      async () => {
+        const client = await logIn(tool, ini, args);
+        await session.client[Symbol.asyncDispose]();
+        session.client = client;
+      },
+    ],
+    help: [text("print this list", "显示帮助信息"), () => tool.say(helpOf(commands, tool.language))],
   };
   const end = await runConsole(tool, {
     prompt: "ASM>",
@@ -72,7 +87,7 @@ export async function runDmasmtool(plain: Tool): Promise<number> {
 export async function runCommand(session: Session, commands: Commands, statement: string): Promise<void> {
   const [, verb = "", switches = "", rest = ""] = /^(\S+)((?:\s+-[a-z]+(?!\S))*)(.*)$/is.exec(statement) ?? [];
   const flags = switches.toLowerCase().replace(/[\s-]/g, "");
-  for (const [form, run] of Object.entries(commands)) {
+  for (const [form, [, run]] of Object.entries(commands)) {
     const values = matchStatement(form.replace(flagsPattern, ""), verb + rest);
     const allowed = flagsPattern.exec(form)?.[1] ?? "";
     if (values && flags.split("").every((flag) => allowed.includes(flag))) return await run(session, values, flags);

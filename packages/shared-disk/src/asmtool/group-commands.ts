@@ -5,6 +5,7 @@ import { listDisks } from "../asm/list-disks.ts";
 import type { NewDisk } from "../asm/protocol.ts";
 import type { Values } from "../asmcmd/statement.ts";
 import { errors } from "../errors.ts";
+import { text } from "../text.ts";
 import { listFiles } from "./file-commands.ts";
 import type { Commands, Session } from "./session.ts";
 
@@ -18,30 +19,64 @@ const setOnline = (isOnline: boolean) => (session: Session, values: Values) =>
   session.client.call("setOnline", { group: groupIn(values), disk: values.one("disk"), isOnline });
 
 export const groupCommands: Commands = {
-  [`create diskgroup <group> [<level> redundancy] ${disksForm} [attribute au_size=<mb>]`]: ({ client }, values) => {
-    const level = values.one("level").toUpperCase() || "EXTERNAL";
-    const copyCount = (redundancies as readonly string[]).indexOf(level) + 1;
-    if (copyCount === 0) throw errors.syntax(`${level} redundancy`);
-    return client.call("createGroup", { group: groupIn(values), copyCount, disks: newDisksIn(values) });
-  },
-  [`alter diskgroup <group> add ${disksForm}`]: ({ client }, values) =>
-    client.call("changeDisks", { group: groupIn(values), add: newDisksIn(values), drop: [] }),
-  "alter diskgroup <group> drop asmdisk <disks...>": ({ client }, values) =>
-    client.call("changeDisks", { group: groupIn(values), add: [], drop: values.list("disks") }),
-  "alter diskgroup <group> replace asmdisk <disk> with <path>": ({ client }, values) =>
-    client.call("changeDisks", { group: groupIn(values), add: [{ path: values.one("path") }], drop: [values.one("disk")] }),
-  "alter diskgroup <group> offline asmdisk <disk>": setOnline(false),
-  "alter diskgroup <group> online asmdisk <disk>": setOnline(true),
-  "wait diskgroup <group>": (session, values) => waitForRepair(session, groupIn(values)),
-  "drop diskgroup <group>": ({ client }, values) => client.call("dropGroup", { group: groupIn(values) }),
-  "lsdg|df": listGroups,
-  lsdsk: printDisks,
-  lsattr: (session) => listFiles(session, session.folder, "lr"),
-  lsall: async (session) => {
-    await listGroups(session);
-    await printDisks(session);
-    await listFiles(session, "+", "lr");
-  },
+  [`create diskgroup <group> [<level> redundancy] ${disksForm} [attribute au_size=<mb>]`]: [
+    text(
+      "create a disk group with one (external), two (normal) or three (high) copies; au_size has no effect",
+      "创建单副本(external)、两副本(normal)或三副本(high)磁盘组；au_size 无作用",
+    ),
+    ({ client }, values) => {
+      const level = values.one("level").toUpperCase() || "EXTERNAL";
+      const copyCount = (redundancies as readonly string[]).indexOf(level) + 1;
+      if (copyCount === 0) throw errors.syntax(`${level} redundancy`);
+      return client.call("createGroup", { group: groupIn(values), copyCount, disks: newDisksIn(values) });
+    },
+  ],
+  [`alter diskgroup <group> add ${disksForm}`]: [
+    text("add space; a mirrored group needs a disk for each failure group", "添加磁盘；镜像磁盘组的每个故障组都需要磁盘"),
+    ({ client }, values) => client.call("changeDisks", { group: groupIn(values), add: newDisksIn(values), drop: [] }),
+  ],
+  "alter diskgroup <group> drop asmdisk <disks...>": [
+    text(
+      "copy a disk's data to the others and remove it; without mirrors, it must be empty",
+      "将数据复制到其余磁盘后删除该磁盘；无镜像时磁盘必须为空",
+    ),
+    ({ client }, values) => client.call("changeDisks", { group: groupIn(values), add: [], drop: values.list("disks") }),
+  ],
+  "alter diskgroup <group> replace asmdisk <disk> with <path>": [
+    text("with mirrors: copy a disk's data to a new disk", "镜像环境: 将磁盘的数据复制到新磁盘"),
+    ({ client }, values) =>
+      client.call("changeDisks", { group: groupIn(values), add: [{ path: values.one("path") }], drop: [values.one("disk")] }),
+  ],
+  "alter diskgroup <group> offline asmdisk <disk>": [
+    text("with mirrors: mark a disk as failed", "镜像环境: 将磁盘置为故障"),
+    setOnline(false),
+  ],
+  "alter diskgroup <group> online asmdisk <disk>": [
+    text("with mirrors: copy all data to a failed disk again", "镜像环境: 重新向故障磁盘复制全部数据"),
+    setOnline(true),
+  ],
+  "wait diskgroup <group>": [
+    text("wait until the group's data has been copied", "等待磁盘组的数据复制完成"),
+    (session, values) => waitForRepair(session, groupIn(values)),
+  ],
+  "drop diskgroup <group>": [
+    text("delete a disk group and its files", "删除磁盘组及其文件"),
+    ({ client }, values) => client.call("dropGroup", { group: groupIn(values) }),
+  ],
+  "lsdg|df": [text("list the disk groups and their free space", "列出磁盘组及其剩余空间"), listGroups],
+  lsdsk: [text("list the disks", "列出磁盘"), printDisks],
+  lsattr: [
+    text("list all files under the current directory", "列出当前目录下的所有文件"),
+    (session) => listFiles(session, session.folder, "lr"),
+  ],
+  lsall: [
+    text("list all disk groups, disks and files", "列出所有磁盘组、磁盘和文件"),
+    async (session) => {
+      await listGroups(session);
+      await printDisks(session);
+      await listFiles(session, "+", "lr");
+    },
+  ],
 };
 
 function newDisksIn(values: Values): NewDisk[] {

@@ -1,7 +1,7 @@
 import type { AsmClient } from "../asm/asm-client.ts";
 import type { Entry } from "../asm/core/catalog.ts";
 import { groupNameOf, isWithin, resolvePath } from "../asm/core/paths.ts";
-import type { Values } from "../asmcmd/statement.ts";
+import type { CommandTable, Values } from "../asmcmd/statement.ts";
 import type { Tool } from "../config/tool.ts";
 import { errors } from "../errors.ts";
 
@@ -11,8 +11,7 @@ export interface Session {
   folder: string;
 }
 
-/** By their forms, as `help` prints them. The first form that matches is run. */
-export type Commands = Readonly<Record<string, (session: Session, values: Values, flags: string) => Promise<void> | void>>;
+export type Commands = CommandTable<(session: Session, values: Values, flags: string) => Promise<void> | void>;
 
 export function pathOf({ folder }: Session, values: Values): string {
   return resolvePath(values.one("path"), folder);

@@ -61,7 +61,11 @@ const help: Readonly<Record<string, Text>> = {
   why: text("explain every node that is not serving", "说明各异常节点的原因和下一步操作"),
   "extend node check": text("run the checks of extend node only", "仅检查扩展节点的条件"),
   "shrink node seqno [check]": text("stop a node and remove it", "退出并删除指定节点"),
-  [loginUsage]: text("allow changes from a machine that is no node", "登录后可从非集群节点执行变更命令"),
+  [loginUsage]: text("allow changes from a machine outside the cluster", "登录后可从非集群节点执行变更命令"),
+  "css stop": text("turn off automatic startup, recovery and rejoin", "关闭自动启动、故障处理和重加入"),
+  "css startup": text("turn them on again", "重新打开上述自动处理"),
+  "ep break group_name": text("after css stop: recover from a node's failure", "css stop 之后手动进行故障处理"),
+  "ep recover group_name": text("after css stop: let a failed node rejoin", "css stop 之后手动让故障节点重加入"),
 };
 
 export async function runCommand(monitor: Monitor, statement: string): Promise<void> {
