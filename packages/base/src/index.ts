@@ -89,7 +89,7 @@ export {
 } from "./core/range-locks.ts";
 export { Secret } from "./core/secret.ts";
 export { formatSize, parseSize } from "./core/size.ts";
-export { decodePem, decodeText, withoutUtf16 } from "./core/text.ts";
+export { decodePem, decodeText } from "./core/text.ts";
 export { readTlsFiles, type TlsFilePaths } from "./core/tls-paths.ts";
 export { TransientMap } from "./core/transient-map.ts";
 export { crc32, type DigestAlgorithm, hexDigest } from "./digest.ts";

@@ -3,6 +3,7 @@ export { type NodeFiles, readNodeFiles } from "./addition/node-files.ts";
 export { type Addition, type AdditionRequest, planAddition } from "./addition/plan-addition.ts";
 export { formatAddress } from "./config/address.ts";
 export { dcrIniOf } from "./config/dcr-ini.ts";
+export { encodingOf } from "./config/encoding.ts";
 export { parseIni } from "./config/ini.ts";
 export { parseControlText } from "./database/control-text.ts";
 export { dmIniOf } from "./database/dm-ini.ts";

@@ -1,6 +1,6 @@
 /** Shell code that runs the cluster's own programs on a host. */
 import { quote, type ShellStep, shell } from "@skein/operator";
-import { type ClusterConfig, type FileContent, formatAddress, groupOf, hostOf } from "@skein/shared-disk";
+import { type ClusterConfig, encodingOf, type FileContent, formatAddress, groupOf, hostOf } from "@skein/shared-disk";
 
 /** How the programs run on a host. */
 export interface Installation {
@@ -15,6 +15,10 @@ export const passwordVariable = "dba_password";
 export const pidsFunction = `pids_of() { grep -slzE "/(bin/($1)\\.ts|lib/($1)\\.mjs)\\$" /proc/[0-9]*/cmdline | cut -d/ -f3; }`;
 
 export const noServerRuns = `[ -z "$(pids_of 'dmcss|dmasmsvrm?|dmserver')" ]`;
+
+/** The encoding of the files of a node whose servers have these `NAME=value` settings. */
+export const nodeEncoding = (environment: readonly string[]): FileContent["encoding"] =>
+  encodingOf(Object.fromEntries(environment.map((setting) => setting.split("=", 2))));
 
 /** Makes text one word of a dmasmcmd statement. */
 export const asmWord = (text: string): string => `'${text.replaceAll("'", "''")}'`;
@@ -33,7 +37,9 @@ export function toolStep({ root, environment }: Installation, about: string, ...
     `[ -x "$run" ] || fail ${quote(`Skein is not installed in ${root}; unpack the archive of the other nodes there`)}`,
     'exec 9<"$run"; flock 9',
     `work=$(mktemp -d); trap 'rm -rf "$work"' EXIT`,
-    `tool() { env ${settings.join(" ")} DM_INI_ENCODING=GBK DM_HOME="$work" "$run" "$@"; }`,
+    `tool() { env ${settings.join(" ")} DM_HOME="$work" "$run" "$@"; }`,
+    // Prints a file that a tool wrote in the node's encoding as UTF-8.
+    `print_file() { ${nodeEncoding(environment) === "utf-8" ? "cat" : "iconv -f GB18030 -t UTF-8"} "$1"; }`,
     // Prompts and timings would hide the message of a failure.
     `quietly() { out=$("$@" 2>&1) || fail "$(grep -E 'failed|FAILED|\\[-[0-9]+\\]' <<<"$out" || echo "$out")"; }`,
     `asmcmd() { quietly tool dmasmcmd RET_FLAG=1 <<<"$1"; }`,
@@ -56,7 +62,7 @@ export const sqlFunction = (address: string): string =>
 
 /** `exported` prints the DCR, with a node that waits for `extend node`. */
 export const exportFunction = (disks: readonly string[]): string =>
-  `exported() { asmcmd ${quote(`export dcrdisk ${asmWord(disks[0] ?? "")} to `)}"'$work/dcr.ini'"; cat "$work/dcr.ini"; }`;
+  `exported() { asmcmd ${quote(`export dcrdisk ${asmWord(disks[0] ?? "")} to `)}"'$work/dcr.ini'"; print_file "$work/dcr.ini"; }`;
 
 /**
  * `replace PATH FROM TO` takes contents in base64, and `-` for no file. It refuses a file that somebody else has changed, keeps

@@ -16,7 +16,7 @@ import {
   parseIni,
   readNodeFiles,
 } from "@skein/shared-disk";
-import { exportFunction, type Installation, monitorFunction, pidsFunction, sqlFunction, toolStep } from "./scripts.ts";
+import { exportFunction, type Installation, monitorFunction, nodeEncoding, pidsFunction, sqlFunction, toolStep } from "./scripts.ts";
 
 export interface Member extends Installation {
   readonly target: Target;
@@ -66,7 +66,12 @@ async function surveyMember(session: HostSession, target: Target): Promise<Membe
   const dcrIni = css?.pathOf("DCR_INI");
   if (css === undefined || dcrIni === undefined) throw new Error(`the dmcss on ${target.manageHost} names no dmdcr.ini`);
   const contents = new Map<string, Uint8Array | null>();
-  const read = async (path: string) => contents.set(path, await readFile(session, target, path)).get(path) ?? null;
+  const encoding = nodeEncoding(css.environment);
+  const read = async (path: string) => {
+    const bytes = await readFile(session, target, path);
+    contents.set(path, bytes);
+    return bytes && { path, bytes, encoding };
+  };
   const dmIni = database?.pathOf("PATH");
   const files = await readNodeFiles(read, { dcrIni, ...(dmIni !== undefined && { dmIni }) });
   await read(posix.join(posix.dirname(dcrIni), backupName));
@@ -141,6 +146,6 @@ async function surveyDatabase(session: HostSession, members: readonly Member[], 
   const query = "select concat('disk=', DISK_NAME) as DISK from V$ASMDISK where GROUP_ID is not null";
   const disksInGroups = (await look("list the disks", `sql ${quote(query)}`)).match(/(?<=disk=)\S+/g) ?? [];
   const convert = `quietly tool dmctlcvt TYPE=1 ${quote(`SRC=${controlPath}`)} DEST="$work/dmctl.txt" ${quote(`DCR_INI=${dcr.path}`)}`;
-  const control = parseControlText(await look("read dm.ctl", convert, 'cat "$work/dmctl.txt"'), controlPath);
+  const control = parseControlText(await look("read dm.ctl", convert, 'print_file "$work/dmctl.txt"'), controlPath);
   return { model, sqlPort, disks, disksInGroups, functions, control, logSizeMb: Number(/bytes=(\d+)/.exec(size)?.[1]) / 2 ** 20 };
 }

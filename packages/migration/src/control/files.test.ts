@@ -4,14 +4,14 @@ import { readControlFile } from "./config-file.ts";
 import { fileText, taskName } from "./files.ts";
 import { withTlsContents } from "./tls-contents.ts";
 
-test("a file is accepted however its text was saved, and rejected with its name and line if it is not text", async () => {
+test("a file may have a byte-order mark and CRLF, and is rejected with its name if it is not UTF-8", async () => {
   const world = new Simulation({ seed: 1 }).world("dmctl");
-  await world.disk.writeFileAtomic("/utf16.yaml", Buffer.from("\uFEFFsource-id: größe\r\n", "utf16le"));
+  await world.disk.writeFileAtomic("/windows.yaml", Buffer.from("\uFEFFsource-id: größe\r\n"));
   await world.disk.writeFileAtomic("/latin1.yaml", Buffer.from("source-id: a\nfrom: größe\n", "latin1"));
-  expect(await fileText(world, "/utf16.yaml")).toBe("source-id: größe\n");
+  expect(await fileText(world, "/windows.yaml")).toBe("source-id: größe\n");
   await expect(fileText(world, "/latin1.yaml")).rejects.toMatchObject({
     code: 20002,
-    detail: 'read /latin1.yaml:2: the encoding is not UTF-8: byte 0xf6 after "from: gr"; save the file as UTF-8',
+    detail: "read /latin1.yaml: the file is not valid UTF-8; save it as UTF-8",
   });
   await expect(fileText(world, "/none.yaml")).rejects.toThrow("error in get file content: open /none.yaml: no such file or directory");
 });

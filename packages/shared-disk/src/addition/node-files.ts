@@ -22,16 +22,15 @@ export interface DatabaseFiles {
 }
 
 /** Null if there is no such file. */
-export type FileReader = (path: string) => Promise<Uint8Array | null>;
+export type FileReader = (path: string) => Promise<FileContent | null>;
 
 export async function readNodeFiles(read: FileReader, paths: { readonly dcrIni: string; readonly dmIni?: string }): Promise<NodeFiles> {
   const dcr = await required(read, paths.dcrIni);
   const ini = iniOf(dcr);
   const monitors: FileContent[] = [];
   for (const name of ["dmcssm.ini", "cssm/dmcssm.ini"]) {
-    const path = posix.join(posix.dirname(dcr.path), name);
-    const bytes = await read(path);
-    if (bytes !== null) monitors.push({ path, bytes });
+    const file = await read(posix.join(posix.dirname(dcr.path), name));
+    if (file !== null) monitors.push(file);
   }
   return {
     seqno: dcrIniOf(ini).seqno,
@@ -53,7 +52,7 @@ async function readDatabaseFiles(read: FileReader, path: string): Promise<Databa
 }
 
 async function required(read: FileReader, path: string): Promise<FileContent> {
-  const bytes = await read(path);
-  if (bytes === null) throw errors.notFound(path);
-  return { path, bytes };
+  const file = await read(path);
+  if (file === null) throw errors.notFound(path);
+  return file;
 }

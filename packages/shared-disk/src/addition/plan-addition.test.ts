@@ -22,11 +22,18 @@ interface Variant {
   readonly seqnos?: readonly number[];
   readonly logSeqnos?: readonly number[];
   readonly host?: string;
+  readonly encoding?: FileContent["encoding"];
   /** Applied to every file and path; the result is written as Latin-1, so that it can hold any bytes. */
   readonly edit?: (content: string) => string;
 }
 
-async function plan({ seqnos = [0, 1], logSeqnos = seqnos, host = "10.0.2.103", edit = (content) => content }: Variant = {}) {
+async function plan({
+  seqnos = [0, 1],
+  logSeqnos = seqnos,
+  host = "10.0.2.103",
+  encoding = "utf-8",
+  edit = (content) => content,
+}: Variant = {}) {
   const nodeOf = (seqno: number) => {
     const folder = example.configFolder(seqno);
     const contents = {
@@ -37,7 +44,7 @@ async function plan({ seqnos = [0, 1], logSeqnos = seqnos, host = "10.0.2.103", 
       [`${folder}/dmmal.ini`]: seqnos.map((each) => malSection(each)).join(""),
       [`${folder}/dmarch.ini`]: seqnos.map((each) => archiveSection(seqno, each)).join(""),
     };
-    const read = async (path: string) => (contents[path] ? Buffer.from(edit(contents[path]), "latin1") : null);
+    const read = async (path: string) => (contents[path] ? { path, bytes: Buffer.from(edit(contents[path]), "latin1"), encoding } : null);
     return readNodeFiles(read, { dcrIni: "/home/data/dmdcr.ini", dmIni: `${folder}/dm.ini` });
   };
   const { config } = parseConfig(parseIni(edit(example.dcrConfigIni(layout, seqnos)), "dcr"));
@@ -90,17 +97,11 @@ test("all nodes agree on every address and archive", async () => {
 
 test("a running node's file keeps its bytes: GBK, CRLF and a last line without an end", async () => {
   const edit = (content: string) => `#\xd7\xa2\xca\xcd\n${content.trimEnd()}`.replaceAll("\n", "\r\n");
-  const { peerFiles, ownFiles } = await plan({ edit });
+  const { peerFiles, ownFiles } = await plan({ edit, encoding: "gb18030" });
   const added = "\r\n[mal_inst2]\r\nMAL_INST_NAME = DSC2\r\nMAL_HOST = 10.0.2.103\r\nMAL_PORT = 9340\r\n";
   expect(contentOf(named(peerFiles.get(1), "dmmal.ini"))).toBe(edit(malSection(0) + malSection(1)) + added);
-  expect(Buffer.from(named(ownFiles, "dm.ini").bytes).toString()).toMatch(/^#注释\r\n/);
-});
-
-test("a running node's file in UTF-16 gets the new section in UTF-8", async () => {
-  const edit = (content: string) =>
-    content.startsWith("[mal_inst") ? Buffer.from(`\ufeff${content}`, "utf16le").toString("latin1") : content;
-  const changedMal = async (given: Parameters<typeof plan>[0]) => contentOf(named((await plan(given)).peerFiles.get(1), "dmmal.ini"));
-  expect(await changedMal({ edit })).toBe(await changedMal({}));
+  expect(contentOf(named(ownFiles, "dm.ini"))).toMatch(/^#\xd7\xa2\xca\xcd\r\n/);
+  await expect(plan({ edit })).rejects.toThrow("/home/data/dmdcr.ini: not valid UTF-8");
 });
 
 test("a removed node's seqno, redo log and sections are taken over", async () => {

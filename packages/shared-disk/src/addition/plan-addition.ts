@@ -4,6 +4,7 @@ import { assert, splitWords } from "@skein/base";
 import { quoteText } from "@skein/mysql";
 import { formatAddress } from "../config/address.ts";
 import { dcrIniOf } from "../config/dcr-ini.ts";
+import { encodeFile } from "../config/encoding.ts";
 import { parseIni, sameName } from "../config/ini.ts";
 import { findInstance, malIniOf } from "../config/mal-ini.ts";
 import { archivesOf } from "../database/arch-ini.ts";
@@ -83,7 +84,7 @@ export function planAddition(request: AdditionRequest): Addition {
     logStatement: logStatementOf(node),
     dcrIni: renamed(node, dcr.path),
     dmIni: renamed(node, dm.path),
-    ownFiles: copies.map(({ path, bytes }) => ({ path: renamed(node, path), bytes })),
+    ownFiles: copies.map((file) => ({ ...file, path: renamed(node, file.path) })),
     neededPaths: [...(tls ? [tls.cert, tls.key] : []), fenceProgram].filter((path) => path.startsWith("/")),
     peerFiles: new Map(node.nodes.map((each) => [each.seqno, [...malFilesOf(node, each), ...peerArchIni(node, each)]])),
     monitorFiles: new Map(node.nodes.map((each) => [each.seqno, monitorsOf(each)])),
@@ -220,5 +221,6 @@ function registryFileOf({ config, added, model }: Newcomer): FileContent {
   const content = formatConfig({ config: { ...config, groups }, errors: {} });
   // A conflict is reported now, before anything has changed.
   parseConfig(parseIni(content, path));
-  return { path, bytes: Buffer.from(content) };
+  const { encoding } = model.dcr;
+  return { path, bytes: encodeFile(content, encoding), encoding };
 }

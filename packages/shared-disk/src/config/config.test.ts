@@ -1,4 +1,5 @@
 import { nodeWorld, type World } from "@skein/base";
+import { Simulation } from "@skein/sim";
 import { expect, test } from "vitest";
 import { errors } from "../errors.ts";
 import { testTool } from "../testing/test-tool.ts";
@@ -10,7 +11,7 @@ import { cssmIniOf } from "./cssm-ini.ts";
 import { parseIni } from "./ini.ts";
 import { malFingerprint, malIniOf } from "./mal-ini.ts";
 import { pathMapper } from "./mapped-world.ts";
-import { readIni } from "./read-ini.ts";
+import { readIni, writeUserText } from "./read-ini.ts";
 
 const world = nodeWorld();
 const withFile = (bytes: string): World => ({ ...world, disk: { ...world.disk, readFile: async () => Buffer.from(bytes, "latin1") } });
@@ -40,11 +41,29 @@ test("MAL files are compared by their addresses alone", () => {
   expect(malFingerprint(mal(instance("A", 9000) + instance("B", 9002)))).not.toBe(fingerprint);
 });
 
-test("GBK is ignored in comments, and read in values only if a setting names it", async () => {
-  const read = async (bytes: string, env = {}) => (await readIni(testTool(withFile(bytes), { env }), "a.ini")).top.required("A");
-  expect(await read("a = 1 #\xd6\xd0")).toBe("1");
-  expect(await read("a = \xd6\xd0", { LANG: "zh_CN.GBK" })).toBe("中");
-  await expect(read("a = \xd6\xd0")).rejects.toThrow("a.ini:1: not UTF-8; for GBK, set DM_INI_ENCODING=GBK");
+const readValue = async (bytes: string, env = {}) => (await readIni(testTool(withFile(bytes), { env }), "a.ini")).top.required("A");
+
+test("a file is UTF-8, with or without a byte-order mark, whatever the locale", async () => {
+  expect(await readValue("\xef\xbb\xbfa = \xe4\xb8\xad\r\n")).toBe("中");
+  expect(await readValue("a = \xe4\xb8\xad", { LANG: "zh_CN.GBK" })).toBe("中");
+});
+
+test.each([
+  ["a GBK value", "a = \xd6\xd0"],
+  ["a GBK comment", "a = 1 #\xd6\xd0"],
+  ["UTF-16", "\xff\xfea\0=\x001\0"],
+])("%s is refused, whatever the locale", async (_what, bytes) => {
+  await expect(readValue(bytes, { LANG: "zh_CN.GBK" })).rejects.toThrow(/a\.ini: not valid UTF-8; .*DM_INI_ENCODING=GBK/);
+});
+
+test("with DM_INI_ENCODING=GBK, files are read and written as GBK", async () => {
+  const env = { DM_INI_ENCODING: "GBK" };
+  // These bytes are also valid UTF-8.
+  expect(await readValue("a = \xc2\xa1", env)).toBe("隆");
+  await expect(readValue("a = \xe4\xb8\xad\n", env)).rejects.toThrow("a.ini: not valid GBK");
+  const simulated = new Simulation({ seed: 1 }).world("node");
+  await writeUserText(testTool(simulated, { env }), "/a.ini", "a = 中");
+  expect(Buffer.from(await simulated.disk.readFile("/a.ini")).toString("latin1")).toBe("a = \xd6\xd0");
 });
 
 test("of a key that is set twice the last value counts, and the other is reported once", async () => {
@@ -57,17 +76,6 @@ test("of a key that is set twice the last value counts, and the other is reporte
 test("a wrong item of a list is named by its own line", async () => {
   const ini = await readIni(testTool(withFile("CSSM_OGUID = 1\nCSSM_CSS_IP = a;1\nCSSM_CSS_IP = b:2000")), "a.ini");
   expect(() => cssmIniOf(ini)).toThrow("a.ini:2: CSSM_CSS_IP");
-});
-
-test("UTF-16 without a byte-order mark and UTF-32 are refused by name", async () => {
-  for (const bytes of ["a\0=\x001\0", "\xff\xfe\0\0a\0\0\0"])
-    await expect(readIni(testTool(withFile(bytes)), "a.ini")).rejects.toThrow("a.ini:1: has NUL bytes, as in UTF-32 or in UTF-16");
-});
-
-test("UTF-16 with a byte-order mark is read in both orders", async () => {
-  const little = Buffer.from("\ufeffa = 中\r\n", "utf16le");
-  for (const bytes of [little, Buffer.from(little).swap16()])
-    expect((await readIni(testTool(withFile(bytes.toString("latin1"))), "a.ini")).top.required("A")).toBe("中");
 });
 
 test("the longest whole prefix maps a path", () => {

@@ -41,23 +41,10 @@ export function parseIni(content: string, file: string, warn?: Warn): Ini {
   const sections: IniSection[] = [];
   const top = new IniSection(file, "", 1, warn);
   const lines = content.split(/\r\n?|\n/);
-  if (content.includes("\0"))
-    throw errors.badIni(
-      `${file}:${lines.findIndex((line) => line.includes("\0")) + 1}`,
-      text(
-        "has NUL bytes, as in UTF-32 or in UTF-16 without a byte-order mark; save it as UTF-8",
-        "含有 NUL 字节，可能是 UTF-32 或没有字节序标记的 UTF-16；请另存为 UTF-8",
-      ),
-    );
   for (const [index, raw] of lines.entries()) {
     const line = raw.replace(/^\s*\/\/.*|(^|\s)#.*/s, "").trim();
     if (line === "") continue;
     const place = `${file}:${index + 1}`;
-    if (line.includes("\ufffd"))
-      throw errors.badIni(
-        place,
-        text("not UTF-8; for GBK, set DM_INI_ENCODING=GBK", "不是 UTF-8 编码；GBK 文件请设置 DM_INI_ENCODING=GBK"),
-      );
     const [, name] = /^\[([^\]]+)\](?:#.*)?$/.exec(line) ?? [];
     const [, key, value = ""] = /^([^\s=[]+)\s*=\s*(.*)$/.exec(line) ?? [];
     if (name !== undefined) sections.push(new IniSection(file, name.trim(), index + 1, warn));

@@ -160,7 +160,6 @@ class Shell implements AsyncDisposable {
   async #runScript(file: string, depth: number): Promise<void> {
     if (depth > scriptDepthMax) throw disqlErrors.nestedTooDeep(file);
     const script = await readUserText(this.#tool, file, scriptBytesMax);
-    if (script.includes("\ufffd")) throw disqlErrors.notUtf8(file);
     await this.read(script.split("\n"), depth);
   }
 

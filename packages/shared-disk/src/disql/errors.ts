@@ -12,9 +12,6 @@ export const disqlErrors = {
     text("not connected; use CONN USER/PASSWORD@host:port", "未连接，请使用 CONN USER/PASSWORD@host:port"),
   ),
   nestedTooDeep: defineError(-12052, (file: string) => text(`scripts are nested too deeply at ${file}`, `脚本嵌套过深: ${file}`)),
-  notUtf8: defineError(-12053, (file: string) =>
-    text(`${file} is not UTF-8; for GBK, set DM_INI_ENCODING=GBK`, `${file} 不是 UTF-8 编码；GBK 文件请设置 DM_INI_ENCODING=GBK`),
-  ),
   unfinished: defineError(-12054, () => text("the last statement has no semicolon and was not run", "最后一条语句缺少分号，未执行")),
   inputNotUtf8: defineError(-12053, () =>
     text(

@@ -2,6 +2,7 @@ import { dirname, join } from "node:path";
 import { type Secret, skeinFolder, splitWords, type World } from "@skein/base";
 import { type Connection, type MysqlEndpoint, openConnection } from "@skein/mysql";
 import { type NodeFiles, readNodeFiles } from "../addition/node-files.ts";
+import { encodingOf } from "../config/encoding.ts";
 import { hostMapper, pathMapper } from "../config/mapped-world.ts";
 import type { GroupType } from "../dcr/core/cluster-config.ts";
 import { localErrors } from "./errors.ts";
@@ -51,7 +52,10 @@ export class LocalNode implements AsyncDisposable {
 
   files(): Promise<NodeFiles> {
     const { disk } = this.#world;
-    const read = async (path: string) => ((await disk.stat(this.realPath(path))) === null ? null : disk.readFile(this.realPath(path)));
+    const read = async (path: string) =>
+      (await disk.stat(this.realPath(path))) === null
+        ? null
+        : { path, bytes: await disk.readFile(this.realPath(path)), encoding: encodingOf(this.env) };
     return readNodeFiles(read, { dcrIni: example.dcrIni, dmIni: `${configFolder(this.seqno)}/dm.ini` });
   }
 
