@@ -6,7 +6,7 @@ import type { Readable } from "node:stream";
 import { builtFrom, type Child, freePort, nodeWorld } from "@skein/base";
 import { checkoutFolder, openSql } from "@skein/servers";
 import { isLong } from "@skein/sim";
-import { afterAll, beforeAll, describe, expect, onTestFinished, test } from "vitest";
+import { afterAll, beforeAll, expect, onTestFinished, test } from "vitest";
 import { makeBundles } from "./bundles.ts";
 import { programs } from "./programs.ts";
 
@@ -203,7 +203,7 @@ test("tiup dm works from the archive and from npm", async () => {
   expect(await run("env", [`TIUP_HOME=${folder}/tiup`, "node_modules/.bin/tiup", "dm", "template"], project)).toContain("master_servers:");
 });
 
-test("without Node or npm, a command says what it needs", async () => {
+test("without Node, a command says what it needs", async () => {
   const result = await world.processes.run("env", ["-i", `PATH=${path}`, join(project, "node_modules/.bin/dmctl"), "--help"]);
   expect(result).toMatchObject({ code: 1, stderr: expect.stringContaining("Node 26 or newer is required") });
 });
@@ -232,48 +232,18 @@ test("the client handles splits, batches, scans and conflicts", async () => {
 
 // This installs every development dependency and builds everything once more.
 if (isLong)
-  describe("installed from a git URL with Debian 12's Node 18 and npm 9", () => {
-    let home = "";
-    let env: readonly string[] = [];
-    const asUser = (...line: readonly string[]) => run("env", [...env, ...line], home);
-
-    beforeAll(async () => {
-      home = join(folder, "user");
-      const old = [`node-linux-${process.arch}@18.20.4`, "npm@9.2.0"];
-      await run("npm", ["install", "--prefix", join(folder, "tools"), "--prefer-offline", "--no-audit", ...old]);
-      const [tools, repository] = [join(folder, "tools/node_modules/.bin"), join(folder, "repository")];
-      // A repository of the working tree, so that uncommitted changes are tested too.
-      const snapshot = `git init -q "$1"; export GIT_DIR="$1/.git" GIT_WORK_TREE=.; git add -A
+  test("installed from a git URL, the commands and the documented program run", async () => {
+    const [user, repository] = [join(folder, "user"), join(folder, "repository")];
+    // A repository of the working tree, so that uncommitted changes are tested too.
+    const snapshot = `git init -q "$1"; export GIT_DIR="$1/.git" GIT_WORK_TREE=.; git add -A
       git -c user.name=Test -c user.email=test@example.org -c commit.gpgsign=false commit -qm snapshot`;
-      await run("sh", ["-ec", snapshot, "sh", repository], checkoutFolder);
-      // The new home has no Node in its cache, but npm keeps its registry settings and downloads.
-      const settings = ["cache", "userconfig", "globalconfig"].map(
-        async (name) => `npm_config_${name}=${(await world.processes.run("npm", ["config", "get", name])).stdout.trim()}`,
-      );
-      env = [
-        "-u",
-        "NODE_PATH",
-        `HOME=${home}`,
-        `PATH=${tools}:${path}`,
-        "npm_config_prefer_offline=true",
-        "npm_config_update_notifier=false",
-        ...(await Promise.all(settings)),
-      ];
-      await world.disk.makeFolder(home);
-      await writeFile(join(home, "package.json"), "{}");
-      await asUser("npm", "install", "--no-audit", `git+file://${repository}`);
-    });
+    await run("sh", ["-ec", snapshot, "sh", repository], checkoutFolder);
+    await world.disk.makeFolder(user);
+    await writeFile(join(user, "package.json"), "{}");
+    await run("npm", ["install", "--no-audit", "--prefer-offline", `git+file://${repository}`], user);
 
-    test("the commands download their own Node once, and leave the project's alone", async () => {
-      await rm(join(home, ".cache/skein"), { recursive: true });
-      expect(await asUser("npx", "--no", "--", "dmctl", "-V")).toMatch(/installing Node[^]*Git Commit Hash: [0-9a-f]{40}[^]*Node\.js v26/);
-      const demo = await asUser("npx", "--no", "--", "skein", "demo", "--rows", "1000", "--seconds", "0");
-      expect(demo).toContain("EQUAL: every row of the source is in the target");
-      expect(demo).not.toContain("installing");
-      expect(await asUser("npx", "-c", "node --version")).toBe("v18.20.4\n");
-    });
-
-    test("the documented program runs as JavaScript and as TypeScript", async () => {
-      for (const file of await writeExamples(home)) expect(await asUser(process.execPath, file)).toBe("hello\n");
-    });
+    expect(await run("npx", ["--no", "--", "dmctl", "-V"], user)).toMatch(/Git Commit Hash: [0-9a-f]{40}/);
+    const demo = await run("npx", ["--no", "--", "skein", "demo", "--rows", "1000", "--seconds", "0"], user);
+    expect(demo).toContain("EQUAL: every row of the source is in the target");
+    for (const file of await writeExamples(user)) expect(await run(process.execPath, [file], user)).toBe("hello\n");
   });

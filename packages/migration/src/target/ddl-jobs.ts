@@ -3,7 +3,6 @@ import type { Logger, World } from "@skein/base";
 import { dmErrors } from "../errors.ts";
 import { textLiteral } from "./core/meta-tables.ts";
 import type { Target } from "./target.ts";
-import { isMissingTable, refusalIn } from "./target-errors.ts";
 
 export interface JobWaiter {
   readonly clock: Pick<World["clock"], "sleep">;
@@ -14,7 +13,6 @@ export interface JobWaiter {
 const pollMs = 200;
 const waitMinutesMax = 10;
 const pollsMax = (waitMinutesMax * 60_000) / pollMs;
-const unknownSystemTable = 1109;
 
 /** A job that takes long pauses the task, so that the status names it. The task resumes by itself and waits again. */
 export async function untilJobsEnd(
@@ -30,17 +28,12 @@ export async function untilJobsEnd(
   const sql = `SELECT 1 FROM information_schema.DDL_JOBS
     WHERE STATE NOT IN ('synced', 'cancelled', 'rollback done') AND (${named.join(" OR ")}) LIMIT 1`;
   const names = tables.map(({ name }) => name).join();
-  try {
-    for (let polls = 0; (await target.query(sql, signal)).rows.length > 0; polls++) {
-      if (polls === 0) log.info("waiting for a DDL job of the target", { tables: names });
-      if (polls === pollsMax) {
-        const problem = `a DDL job of the target on ${names} has not ended within ${waitMinutesMax} minutes; see ADMIN SHOW DDL JOBS there`;
-        throw dmErrors.databaseDriver([], new Error(problem));
-      }
-      await clock.sleep(pollMs, signal);
+  for (let polls = 0; (await target.query(sql, signal)).rows.length > 0; polls++) {
+    if (polls === 0) log.info("waiting for a DDL job of the target", { tables: names });
+    if (polls === pollsMax) {
+      const problem = `a DDL job of the target on ${names} has not ended within ${waitMinutesMax} minutes; see ADMIN SHOW DDL JOBS there`;
+      throw dmErrors.databaseDriver([], new Error(problem));
     }
-  } catch (error) {
-    // Older servers do not list their jobs.
-    if (!isMissingTable(error) && refusalIn(error)?.errno !== unknownSystemTable) throw error;
+    await clock.sleep(pollMs, signal);
   }
 }

@@ -14,7 +14,7 @@ export interface DdlSession {
 
 /**
  * A key that MySQL adds on its own would collide with the source's later ones, and the source's foreign keys may refer to keys that are
- * not unique. With `old_alter_table`, DROP PARTITION moves rows instead of deleting them. Older servers lack some of these settings.
+ * not unique. With `old_alter_table`, DROP PARTITION moves rows instead of deleting them. MySQL 8.0 lacks some of these settings.
  */
 const offForDdl = ["sql_generate_invisible_primary_key", "restrict_fk_on_non_standard_key", "old_alter_table"];
 

@@ -16,7 +16,7 @@ import {
 import { fixedSession } from "../endpoint.ts";
 import { dmErrors } from "../errors.ts";
 import { galeraNode } from "../galera.ts";
-import { Control, ignoreServerRefusal } from "./control.ts";
+import { Control } from "./control.ts";
 import { classifyTargetErrno, isIgnorableDdlErrno, statementHead } from "./core/classify.ts";
 import type { CommitMark } from "./core/commit-marks.ts";
 import { createFenceTables, metaTable } from "./core/meta-tables.ts";
@@ -527,9 +527,8 @@ class FencedTarget implements Target {
     try {
       if (seriesOf(connection) !== seriesOf(this)) throw dmErrors.targetUpgraded([seriesOf(this), seriesOf(connection)]);
       await connection.execute("SET SESSION TRANSACTION ISOLATION LEVEL READ COMMITTED", signal);
-      // It would turn a long list of rows into a join, which may search a poor index once for each. Older versions lack the setting.
-      if (this.flavor === "mariadb")
-        await connection.execute("SET SESSION in_predicate_conversion_threshold = 0", signal).catch(ignoreServerRefusal);
+      // It would turn a long list of rows into a join, which may search a poor index once for each.
+      if (this.flavor === "mariadb") await connection.execute("SET SESSION in_predicate_conversion_threshold = 0", signal);
       if (purpose === "transactions") await this.#kills.refresh(connection, signal);
       await this.#fence.register(connection, signal);
       return connection;

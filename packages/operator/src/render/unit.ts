@@ -7,8 +7,6 @@ export function renderUnit(global: GlobalOptions, instance: Instance): RenderedF
   const isSystem = global.systemd_mode === "system";
   const limits = { ...global.resource_control, ...instance.spec.resource_control };
   const service = {
-    // Old versions of systemd know only the first name, new ones only the second.
-    MemoryLimit: limits.memory_limit,
     MemoryMax: limits.memory_limit,
     CPUQuota: limits.cpu_quota,
     IOReadBandwidthMax: limits.io_read_bandwidth_max,

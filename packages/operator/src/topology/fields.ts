@@ -61,7 +61,7 @@ const log_dir = text("Log directory; a relative one is under deploy_dir", remote
 const additional_args = editable(listOf(text("Extra command-line flags")));
 const resource_control = editable(
   record("systemd limits", {
-    memory_limit: text("MemoryLimit", memory),
+    memory_limit: text("MemoryMax", memory),
     cpu_quota: text("CPUQuota", percentage),
     io_read_bandwidth_max: text("IOReadBandwidthMax", bandwidth),
     io_write_bandwidth_max: text("IOWriteBandwidthMax", bandwidth),

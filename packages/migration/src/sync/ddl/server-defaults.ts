@@ -2,7 +2,6 @@
 
 import { type Connection, lowerName } from "@skein/mysql";
 import type { Target } from "../../target/target.ts";
-import { isMissingColumn } from "../../target/target-errors.ts";
 import type { SessionDefaults } from "./core/ddl-session.ts";
 import type { LoggingServer } from "./core/logged-statement.ts";
 
@@ -97,7 +96,7 @@ export function commentVersion(text: string): number {
 async function defaultCollations(server: Queries, signal: AbortSignal): Promise<Readonly<Record<string, string>>> {
   const isMysql = server.flavor === "mysql";
   const variable = isMysql ? "default_collation_for_utf8mb4" : "character_set_collations";
-  const { rows } = await server.query(`SHOW GLOBAL VARIABLES LIKE '${variable}'`, signal); // older ones have none
+  const { rows } = await server.query(`SHOW GLOBAL VARIABLES LIKE '${variable}'`, signal); // MariaDB 10.11 has none
   const text = rows[0]?.[1] ?? "";
   if (text === "") return {};
   if (isMysql) return { utf8mb4: text };
@@ -106,13 +105,10 @@ async function defaultCollations(server: Queries, signal: AbortSignal): Promise<
 
 /** Collations of a server by the numbers that its binlog has for them. */
 export async function readCollationNames(server: Queries, signal: AbortSignal): Promise<ReadonlyMap<number, string>> {
-  // Since MariaDB 10.10, a collation name may apply to several charsets and have no id itself.
+  // In MariaDB, a collation name may apply to several charsets and have no id itself.
   const full = "SELECT id, full_collation_name FROM information_schema.collation_character_set_applicability";
   const plain = "SELECT id, collation_name FROM information_schema.collations";
-  const { rows } = await server.query(server.flavor === "mariadb" ? full : plain, signal).catch((error: unknown) => {
-    if (isMissingColumn(error)) return server.query(plain, signal);
-    throw error;
-  });
+  const { rows } = await server.query(server.flavor === "mariadb" ? full : plain, signal);
   return new Map(rows.flatMap(([id, name]): [number, string][] => (id == null || name == null ? [] : [[Number(id), name]])));
 }
 

@@ -28,16 +28,7 @@ export function parseFormat(bytes: Buffer): LogFormat {
     flavor: /mariadb/i.test(serverVersion) ? "mariadb" : "mysql",
     serverVersion,
     // Even with the method "none", this event has four checksum bytes of arbitrary value.
-    hasChecksums: supportsChecksums(serverVersion) && method === 1,
+    hasChecksums: method === 1,
     tableIdBytes: bytes[lengthsAt + eventType.tableMap - 1] === 6 ? 4 : 6,
   };
-}
-
-/** MySQL from 5.6.1 on, MariaDB from 5.3 on: both write 10.x, 8.x … today. */
-function supportsChecksums(serverVersion: string): boolean {
-  const match = /^(\d+)\.(\d+)\.(\d+)/.exec(serverVersion);
-  if (match === null) return true;
-  const [major = 0, minor = 0, patch = 0] = match.slice(1).map(Number);
-  if (/mariadb/i.test(serverVersion)) return major > 5 || minor >= 3;
-  return major > 5 || minor > 6 || (minor === 6 && patch >= 1);
 }
