@@ -43,6 +43,7 @@ describe("the rules reject violations", () => {
     ["packages/mysql/src/x.ts", 'import { connect } from "node:net";', "only the World may import node:net"],
     ["packages/mysql/src/x.ts", 'import {\n  readFile,\n} from "node:fs/promises";', "only the World may import node:fs/promises"],
     ["packages/mysql/src/x.ts", "const t = Date.now();", "only the World may use Date.now"],
+    ["packages/mysql/src/x.ts", "const t = Temporal.Now.instant();", "only the World may use Temporal.Now"],
     ["packages/mysql/src/x.ts", "const t = new Date();", "only the World may use new Date() without a time"],
     ["packages/mysql/src/x.ts", "const t = new Date;", "only the World may use new Date() without a time"],
     ["packages/mysql/src/x.ts", "const t = `${Math.random()}`;", "only the World may use Math.random"],

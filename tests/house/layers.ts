@@ -79,6 +79,7 @@ export const worldModules: readonly string[] = [
 export const worldCalls: readonly { readonly what: string; readonly pattern: RegExp }[] = [
   { what: "Date.now", pattern: /\bDate\s*\.\s*now\b/ },
   { what: "new Date() without a time", pattern: /\bnew\s+Date\s*(\(\s*\)|(?![\w\s(]))/ },
+  { what: "Temporal.Now", pattern: /\bTemporal\s*\.\s*Now\b/ },
   { what: "performance.now", pattern: /\bperformance\s*\.\s*now\b/ },
   { what: "Math.random", pattern: /\bMath\s*\.\s*random\b/ },
   { what: "randomUUID", pattern: /\brandomUUID\b/ },

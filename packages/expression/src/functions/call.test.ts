@@ -71,6 +71,7 @@ test("named time zones follow daylight saving time", () => {
   expect(inUtc("2024-01-15 12:00:00")).toBe("2024-01-15 11:00:00");
   expect(inUtc("2024-03-31 02:30:00")).toBe("2024-03-31 01:00:00");
   expect(inUtc("2024-10-27 02:30:00")).toBe("2024-10-27 00:30:00");
+  expect(outcomeOf(callOf("convert_tz", "2024-03-10 02:30:00", "PST", "UTC"))).toBe("2024-03-10 10:00:00");
   expect(outcomeOf(callOf("now", 3), { timeZone: "Asia/Kolkata", nowMicros: 1_700_000_000_999_999 })).toBe("2023-11-15 03:43:20.999");
   expect(outcomeOf(callOf("now"), { timeZone: "Mars/Olympus" })).toBe("error 1298");
 });

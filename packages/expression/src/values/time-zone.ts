@@ -34,17 +34,17 @@ export function localToUtc(moment: Moment, zoneName: string): Moment {
   const after = zone(local + daySeconds);
   const offset = [before, after].find((each) => zone(local - each) === each);
   if (offset !== undefined) return addMicros(moment, -offset * secondMicros) ?? moment;
-  return momentOfEpoch(findTransition(zone, local - after, local - before), 0) ?? moment;
+  const transition = zonedTime(ianaName(zoneName), local - after).getTimeZoneTransition("next");
+  return (transition && momentOfEpoch(transition.epochMilliseconds / 1000, 0)) ?? moment;
 }
 
 export const utcNow = (settings: EvalSettings): Moment => momentOfEpoch(0, settings.nowMicros) as Moment;
 export const localNow = (settings: EvalSettings): Moment => utcToLocal(utcNow(settings), settings.timeZone);
 
-function findTransition(zone: TimeZone, earlier: number, later: number): number {
-  if (later - earlier <= 1) return later;
-  const middle = Math.floor((earlier + later) / 2);
-  return zone(middle) === zone(later) ? findTransition(zone, earlier, middle) : findTransition(zone, middle, later);
-}
+/** `Intl` also knows abbreviations such as `PST`, which stored settings may contain and `Temporal` refuses. */
+const ianaName = (timeZone: string) => new Intl.DateTimeFormat("en-US", { timeZone }).resolvedOptions().timeZone;
+
+const zonedTime = (name: string, seconds: number) => new Temporal.ZonedDateTime(BigInt(Math.floor(seconds)) * 1_000_000_000n, name);
 
 function zoneNamed(name: string): TimeZone {
   const zone = findZone(name);
@@ -61,29 +61,25 @@ function findZone(name: string): TimeZone | null {
   return zone;
 }
 
-function parseOffset(text: string): number {
-  const [, sign, hours = 0, minutes = 0, seconds = 0] = /([-+])(\d+):(\d+)(?::(\d+))?$/.exec(text) ?? [];
-  return (sign === "-" ? -1 : 1) * (Number(hours) * 3600 + Number(minutes) * 60 + Number(seconds));
-}
-
 function fixedZone(name: string): TimeZone | null {
-  if (!/^[-+]\d\d?:[0-5]?\d$/.test(name)) return null;
-  const offset = parseOffset(name);
+  const [, sign, hours, minutes] = /^([-+])(\d\d?):([0-5]?\d)$/.exec(name) ?? [];
+  if (sign === undefined) return null;
+  const offset = (sign === "-" ? -1 : 1) * (Number(hours) * 3600 + Number(minutes) * 60);
   if (offset <= -14 * 3600 || offset > 14 * 3600) return null;
   return offset === 0 ? utc : () => offset;
 }
 
-/** Asking `Intl` is slow, so days without a transition are answered from the offsets at their two ends. */
+/** Asking `Temporal` is slow, so days without a transition are answered from the offsets at their two ends. */
 function regionZone(name: string): TimeZone | null {
   if (/^(system|utc)$/i.test(name)) return utc;
-  let format: Intl.DateTimeFormat;
+  let id: string;
   try {
-    format = new Intl.DateTimeFormat("en-US", { timeZone: name, timeZoneName: "longOffset" });
+    id = zonedTime(ianaName(name), 0).timeZoneId;
   } catch (error) {
     if (error instanceof RangeError) return null;
     throw error;
   }
-  const offsetAt = (seconds: number) => parseOffset(format.format(seconds * 1000));
+  const offsetAt = (seconds: number) => zonedTime(id, seconds).offsetNanoseconds / 1e9;
   const midnights = new Map<number, number>();
   const atMidnight = (day: number) => {
     if (midnights.size >= cacheEntriesMax) midnights.clear();

@@ -3,7 +3,6 @@ import { textOf } from "@skein/metastore";
 import type { Message } from "@skein/rpc";
 import { prefixes } from "../wire/keys.ts";
 import { type ApiContext, type ApiHandler, ask, list, param, textField } from "./ask-master.ts";
-import { RawNumber } from "./raw-number.ts";
 
 const topologyKey = "/dm-cluster/topology";
 
@@ -52,7 +51,7 @@ async function clusterInfo(context: ApiContext): Promise<object> {
   const [id, topology] = await Promise.all([clusterId(context), context.store.get(topologyKey)]);
   return {
     // JSON has no 64-bit integers: written as it is, by `jsonText`.
-    cluster_id: new RawNumber(id.toString()),
+    cluster_id: JSON.rawJSON(id.toString()),
     ...(topology === null ? {} : { topology: JSON.parse(textOf(topology)) as unknown }),
   };
 }

@@ -4,7 +4,7 @@
  */
 
 import type { IncomingMessage, RequestListener, ServerResponse } from "node:http";
-import { isCodedError } from "@skein/base";
+import { isCodedError, isRecord } from "@skein/base";
 import { withPage } from "@skein/dashboard/page";
 import { ApiError, codedForm } from "./api-error.ts";
 import type { ApiContext } from "./ask-master.ts";
@@ -14,7 +14,6 @@ import { type Operation, openApiDocument, operations } from "./document.ts";
 import { answerGateway } from "./gateway.ts";
 import { handlers } from "./handlers.ts";
 import { matchPath } from "./match-path.ts";
-import { RawNumber } from "./raw-number.ts";
 
 export interface MasterHttpOptions extends ApiContext {
   readonly isOpenApiEnabled: boolean;
@@ -129,20 +128,9 @@ function refused(problem: string): ApiError {
 
 /** Keys in alphabetical order, indented by four, as clients of TiDB DM see them. */
 export function jsonText(value: unknown): string {
-  const text = (each: unknown, at: string): string => {
-    const inner = `${at}    `;
-    if (each instanceof RawNumber) return each.text;
-    if (Array.isArray(each)) return each.length === 0 ? "[]" : `[\n${each.map((item) => inner + text(item, inner)).join(",\n")}\n${at}]`;
-    if (typeof each === "object" && each !== null) {
-      const entries = Object.entries(each)
-        .filter(([, field]) => field !== undefined)
-        .sort(([a], [b]) => (a < b ? -1 : 1));
-      if (entries.length === 0) return "{}";
-      return `{\n${entries.map(([name, field]) => `${inner}${JSON.stringify(name)}: ${text(field, inner)}`).join(",\n")}\n${at}}`;
-    }
-    return JSON.stringify(each) ?? "null";
-  };
-  return text(value, "").replaceAll("<", "\\u003c").replaceAll(">", "\\u003e").replaceAll("&", "\\u0026");
+  const sorted = (_key: string, each: unknown) =>
+    isRecord(each) && !JSON.isRawJSON(each) ? Object.fromEntries(Object.entries(each).sort(([a], [b]) => (a < b ? -1 : 1))) : each;
+  return JSON.stringify(value, sorted, 4).replaceAll("<", "\\u003c").replaceAll(">", "\\u003e").replaceAll("&", "\\u0026");
 }
 
 /** Null when the body is over the limit. */

@@ -1,18 +1,17 @@
+const compiled = new Map<string, URLPattern>();
+
 /** The names in `/tasks/{task-name}` from `/tasks/t1`, decoded; null when the path is another one. */
-export function matchPath(pattern: string, path: string): Record<string, string> | null {
-  const [wanted, given] = [pattern.split("/"), path.split("/")];
-  if (wanted.length !== given.length) return null;
-  const params: Record<string, string> = {};
-  for (const [at, part] of wanted.entries()) {
-    const text = given[at] as string;
-    if (part.startsWith("{")) {
-      if (text === "") return null;
-      try {
-        params[part.slice(1, -1)] = decodeURIComponent(text);
-      } catch {
-        return null;
-      }
-    } else if (part !== text) return null;
+export function matchPath(template: string, path: string): Record<string, string> | null {
+  const groups = compiled.getOrInsertComputed(template, compile).exec({ pathname: path })?.pathname.groups;
+  if (groups === undefined) return null;
+  try {
+    return Object.fromEntries(Object.entries(groups).map(([name, text = ""]) => [name.replaceAll("$", "-"), decodeURIComponent(text)]));
+  } catch {
+    return null;
   }
-  return params;
+}
+
+/** The name of a group cannot contain `-`. */
+function compile(template: string): URLPattern {
+  return new URLPattern({ pathname: template.replaceAll(/\{(.+?)\}/g, (_, name: string) => `:${name.replaceAll("-", "$")}`) });
 }

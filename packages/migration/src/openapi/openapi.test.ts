@@ -14,7 +14,6 @@ import { handlers } from "./handlers.ts";
 import { jsonText } from "./http.ts";
 import type { Shape } from "./key-shapes.ts";
 import { matchPath } from "./match-path.ts";
-import { RawNumber } from "./raw-number.ts";
 import { taskFromYaml, taskYaml } from "./task-conversion.ts";
 
 const bodyOf = (id: string) => operations.find((each) => each.id === id)?.body as Shape;
@@ -74,7 +73,7 @@ describe("the OpenAPI", () => {
   });
 
   test("prints keys in order, with 64-bit numbers as they are", () => {
-    expect(jsonText({ b: [], a: new RawNumber("7710503400751391424"), c: { x: null, y: undefined } })).toBe(
+    expect(jsonText({ b: [], a: JSON.rawJSON("7710503400751391424"), c: { x: null, y: undefined } })).toBe(
       '{\n    "a": 7710503400751391424,\n    "b": [],\n    "c": {\n        "x": null\n    }\n}',
     );
   });

@@ -36,8 +36,6 @@ export function createUnsafeRecovery(hooks: RecoveryHooks): UnsafeRecovery {
     onUnknownStoreHeartbeat: (id) => recoveries?.noteUnknownStore(id),
     isStoreBanned: (id) => recoveries?.journal.removedStores.includes(id) === true,
     refuseSplit: () => (isRunning() ? pdErrors.schedulingHalted.message() : null),
-    metrics: () =>
-      "# HELP pd_unsafe_recovery_running 1 while an unsafe recovery pauses scheduling.\n" +
-      `# TYPE pd_unsafe_recovery_running gauge\npd_unsafe_recovery_running ${Number(isRunning())}\n`,
+    addMetrics: (page) => page.gauge("pd_unsafe_recovery_running", "1 while an unsafe recovery pauses scheduling.").set(Number(isRunning())),
   };
 }

@@ -1,9 +1,8 @@
 /** DR Auto-Sync as a component of the placement driver: its answers to stores, its routes and its metrics. */
 import { pdErrors } from "../errors.ts";
 import type { RuleSet } from "../rules/core/rule-set.ts";
-import type { PdComponent } from "../server/component.ts";
+import type { MetricsPage, PdComponent } from "../server/component.ts";
 import { api, json } from "../server/http-routes.ts";
-import { textOf } from "../server/metrics.ts";
 import type { PdServices } from "../server/services.ts";
 import type { Measurement } from "./core/measurement.ts";
 import { drStatus, standardStatus } from "./core/reports.ts";
@@ -70,24 +69,23 @@ export function createReplicationMode(rules: () => RuleSet | null = () => null):
         },
       };
     },
-    metrics: () => (term === null ? "" : metrics(term.driver)),
+    addMetrics: (page) => {
+ if (term !== null) addMetrics(page, term.driver);
+},
   };
 }
 
-function metrics(driver: DrDriver): string {
+function addMetrics(page: MetricsPage, driver: DrDriver): void {
   const situation = driver.situation();
   const { state, progress } = situation;
   const point = situation.lag.total;
-  const sample = (name: string, help: string, value: number, kind: "gauge" | "counter" = "gauge") =>
-    textOf({ name: `pd_replication_dr_${name}`, help, kind, values: [[{}, value]] });
-  return [
-    sample("state", "0 majority, 1 sync, 2 async_wait, 3 async, 4 sync_recover", stateNumbers[stateName(state.phase)]),
-    sample("state_id", "id of the replication state", state.id),
-    sample("recovered_region", "regions that have confirmed the current step of sync_recover", progress.confirmed),
-    sample("recover_progress", "progress of the current step of sync_recover, from 0 to 1", state.phase === "sync" ? 1 : progress.fraction),
-    sample("tick_total", "evaluations of the replication state", driver.tickCount, "counter"),
-    sample("lag_entries", "committed log entries that the DR centre lacks", point.entries),
-    sample("lag_bytes", "size of the entries that the DR centre lacks", point.bytes),
-    sample("lag_seconds", "age of the oldest entry that the DR centre lacks", point.seconds),
-  ].join("");
+  const gauge = (name: string, help: string, value: number) => page.gauge(`pd_replication_dr_${name}`, help).set(value);
+  gauge("state", "0 majority, 1 sync, 2 async_wait, 3 async, 4 sync_recover", stateNumbers[stateName(state.phase)]);
+  gauge("state_id", "id of the replication state", state.id);
+  gauge("recovered_region", "regions that have confirmed the current step of sync_recover", progress.confirmed);
+  gauge("recover_progress", "progress of the current step of sync_recover, from 0 to 1", state.phase === "sync" ? 1 : progress.fraction);
+  page.counter("pd_replication_dr_tick_total", "evaluations of the replication state").inc(driver.tickCount);
+  gauge("lag_entries", "committed log entries that the DR centre lacks", point.entries);
+  gauge("lag_bytes", "size of the entries that the DR centre lacks", point.bytes);
+  gauge("lag_seconds", "age of the oldest entry that the DR centre lacks", point.seconds);
 }

@@ -7,7 +7,7 @@
 import type { Logger, World } from "@skein/base";
 import type { PeerId, RegionId, RegionView, StoreId, StoreView } from "../core/model.ts";
 import type { RegionAction } from "../core/region-action.ts";
-import type { PdComponent, SplitAsk } from "../server/component.ts";
+import type { MetricsPage, PdComponent, SplitAsk } from "../server/component.ts";
 import { readsOf, writesOf } from "../server/convert.ts";
 import type { HttpRoute } from "../server/http-routes.ts";
 import type { PdServices } from "../server/services.ts";
@@ -120,7 +120,9 @@ export function createScheduling(policySource: PolicySource = () => null, isHalt
     },
     splitRegions: async (keys, retriesMax) =>
       state === null ? { finishedPercentage: 0, regionIds: [] } : splitAt(state, keys, retriesMax),
-    metrics: () => (state === null ? "" : metricsOf(state)),
+    addMetrics: (page) => {
+ if (state !== null) addMetrics(page, state);
+},
   };
 }
 
@@ -438,16 +440,10 @@ function takeStoreLoad(state: State, store: StoreView, stats: pdpb.StoreStats): 
   );
 }
 
-function metricsOf(state: SchedulingState): string {
-  const counts = new Map<string, number>();
-  for (const running of state.controller.list())
-    counts.set(running.operator.description, (counts.get(running.operator.description) ?? 0) + 1);
-  const lines = ["# HELP pd_schedule_operators Operators that run now.", "# TYPE pd_schedule_operators gauge"];
-  for (const [description, count] of [...counts].sort(([a], [b]) => (a < b ? -1 : 1)))
-    lines.push(`pd_schedule_operators{type="${description}"} ${count}`);
-  lines.push("# HELP pd_scheduler_status Whether a scheduler may run: 1, or pauses: 0.", "# TYPE pd_scheduler_status gauge");
+function addMetrics(page: MetricsPage, state: SchedulingState): void {
+  const operators = page.gauge("pd_schedule_operators", "Operators that run now.", "type");
+  for (const { operator } of state.controller.list()) operators.inc({ type: operator.description });
+  const status = page.gauge("pd_scheduler_status", "Whether a scheduler may run: 1, or pauses: 0.", "kind", "type");
   const nowMs = state.services.world.clock.nowMs();
-  for (const scheduler of state.schedulers.values())
-    lines.push(`pd_scheduler_status{kind="${scheduler.name}",type="allow"} ${isPaused(scheduler, nowMs) ? 0 : 1}`);
-  return `${lines.join("\n")}\n`;
+  for (const scheduler of state.schedulers.values()) status.set({ kind: scheduler.name, type: "allow" }, isPaused(scheduler, nowMs) ? 0 : 1);
 }

@@ -4,6 +4,7 @@
  *   lead won, cluster bootstrapped ─▶ component.start(services, signal) for each, in order ─▶ requests are answered
  *   lead lost                     ─▶ the signal aborts, components are forgotten; the next term starts new ones
  */
+import type { Counter, Gauge } from "prom-client";
 import type { Input } from "@skein/rpc";
 import type { RegionId, RegionView, StoreId, StoreView } from "../core/model.ts";
 import type { RegionAction } from "../core/region-action.ts";
@@ -52,8 +53,14 @@ export interface PdComponent {
   replicationStatus?(): replication_modepb.ReplicationStatus | null;
   /** Takes a store's DR Auto-Sync report and returns the order that it must follow. */
   exchangeReplication?(report: dr.Report): dr.Order;
-  /** Lines of the Prometheus text format. */
-  metrics?(): string;
+  /** Called for each request of `/metrics`. */
+  addMetrics?(page: MetricsPage): void;
+}
+
+/** Creates the metrics of one answer to Prometheus. */
+export interface MetricsPage {
+  gauge(name: string, help: string, ...labelNames: string[]): Gauge;
+  counter(name: string, help: string, ...labelNames: string[]): Counter;
 }
 
 export interface SplitAsk {

@@ -280,10 +280,10 @@ function clusterRoutes({ pd, startedS, members, leaderStarts, residentBytes }: A
       path: "/metrics",
       isEarly: true,
       isLocal: true,
-      handle: () => ({
+      handle: async () => ({
         status: 200,
         type: "text/plain; version=0.0.4; charset=utf-8",
-        text: metricsText(pd, {
+        text: await metricsText(pd, {
           isLeader: pd.isLeader,
           name: members.self.name,
           leaderStarts: leaderStarts(),

@@ -6,7 +6,7 @@ export function goJson(value: unknown, isCompact = false): string {
   const text = JSON.stringify(
     value,
     (_key, each: unknown) =>
-      typeof each === "bigint" ? (JSON as unknown as { rawJSON(text: string): unknown }).rawJSON(each.toString()) : each,
+      typeof each === "bigint" ? JSON.rawJSON(each.toString()) : each,
     isCompact ? undefined : 2,
   );
   // Go closes empty lists and objects on the line where they open, as JSON.stringify does.
@@ -33,11 +33,10 @@ export function parseGoJson(body: Uint8Array): unknown {
   try {
     if (!wideNumber.test(text)) return JSON.parse(text) as unknown;
     if (body.length > wideBytesMax) throw refusal(413, "request body too large");
-    return JSON.parse(text, function (this: unknown, _key: string, value: unknown, context?: { readonly source?: string }) {
-      const source = context?.source;
+    return JSON.parse(text, (_key, value: unknown, { source }) => {
       if (typeof value !== "number" || source === undefined || Number.isSafeInteger(value) || !/^-?\d+$/.test(source)) return value;
       return BigInt(source);
-    } as (this: unknown, key: string, value: unknown) => unknown);
+    });
   } catch (error) {
     if (error instanceof HttpRefusal) throw error;
     const { message, offset } = syntaxError(text);
