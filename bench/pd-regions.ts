@@ -6,8 +6,8 @@
  * machine of this kind, with client and server on the same two cores.
  */
 import type { BenchCase, BenchContext, Benchmark } from "@skein/cli";
-import { createPdClient } from "@skein/placement/client";
-import { pdpb } from "@skein/placement/wire";
+import { pdpb } from "@skein/kvproto";
+import { createPdClient } from "@skein/kvproto/client";
 import { createRpcClient, duplex, type RpcClient, rawBytes, service } from "@skein/rpc";
 import { type PlacementDriver, startPlacementDriver } from "./support/placement-driver.ts";
 

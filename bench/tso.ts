@@ -12,8 +12,8 @@
  * nothing else runs it depends on how fast a core wakes up: that case is compared with a bare exchange of ten bytes over TCP.
  */
 import type { BenchCase, BenchContext, Benchmark } from "@skein/cli";
-import { createPdClient, type PdClient } from "@skein/placement/client";
-import { pdpb } from "@skein/placement/wire";
+import { pdpb } from "@skein/kvproto";
+import { createPdClient, type PdClient } from "@skein/kvproto/client";
 import { createRpcClient, type RpcClient } from "@skein/rpc";
 import { withCoresAwake } from "./support/awake.ts";
 import { exchanges } from "./support/echo.ts";

@@ -1,8 +1,8 @@
 /** The tables of `README.md` name tests that exist, and leave out neither a trap nor a call that stock clients make. */
 import { readFileSync } from "node:fs";
 import { join } from "node:path";
+import { tikvpb } from "@skein/kvproto";
 import { checkoutFolder } from "@skein/servers";
-import { tikvpb } from "@skein/store/wire";
 import { expect, test } from "vitest";
 
 const text = readFileSync(join(checkoutFolder, "tests", "clients", "README.md"), "utf8");

@@ -5,10 +5,10 @@
 import { connect as connectHttp2 } from "node:http2";
 import { nodeWorld } from "@skein/base";
 import { planTopology } from "@skein/cli";
+import { kvrpcpb, metapb, pdpb, resource_manager, tikvpb } from "@skein/kvproto";
+import { encodeKey } from "@skein/kvproto/keys";
 import { openMetastore } from "@skein/metastore";
-import { metapb, pdpb, resource_manager } from "@skein/placement/wire";
 import { createRpcClient, type Input, isRpcError, message, names, type RpcClient, service, text, unary } from "@skein/rpc";
-import { encodeKey, kvrpcpb, tikvpb } from "@skein/store/wire";
 import { afterAll, beforeAll, describe, expect, test } from "vitest";
 import { type OpenCluster, openCluster } from "../support/region-cluster.ts";
 

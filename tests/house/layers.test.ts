@@ -32,6 +32,7 @@ describe("the rules reject violations", () => {
     ["packages/base/src/x.ts", 'import { a } from "@skein/rpc";', "base may not import rpc"],
     ["packages/mysql/src/x.ts", 'export { a } from "@skein/metastore";', "mysql may not import metastore"],
     ["packages/mysql/src/x.ts", 'const a = await import("@skein/migration");', "mysql may not import migration"],
+    ["packages/kvclient/src/x.ts", 'import { a } from "@skein/store";', "kvclient may not import store"],
     ["packages/mysql/src/x.ts", 'import { a } from "@skein/sim";', "mysql may not import sim"],
     ["packages/mysql/src/x.ts", 'import { a } from "@skein/base/src/core/bytes.ts";', "reaches behind the package's index"],
     ["packages/mysql/src/x.ts", 'import { a } from "../../base/src/index.ts";', "leaves the package"],

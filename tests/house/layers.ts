@@ -3,6 +3,8 @@
 export interface Layer {
   /** What its code may import. */
   readonly imports: readonly string[];
+  /** What only its tests may import. */
+  readonly testImports?: readonly string[];
 }
 
 /** Imports run downwards only. A package that is not in the table fails the test: put it where it belongs first. */
@@ -16,10 +18,11 @@ export const layers: Readonly<Record<string, Layer>> = {
   servers: { imports: ["base"] },
   metastore: { imports: ["base", "rpc"] },
   migration: { imports: ["base", "rpc", "dashboard", "metastore", "mysql", "expression"] },
-  placement: { imports: ["base", "rpc", "dashboard", "metastore"] },
-  store: { imports: ["base", "rpc", "raft", "placement", "expression"] },
-  kvclient: { imports: ["base", "rpc", "placement", "store"] },
-  sql: { imports: ["base", "rpc", "mysql", "expression", "metastore", "placement", "store", "kvclient"] },
+  kvproto: { imports: ["base", "rpc"] },
+  placement: { imports: ["base", "rpc", "dashboard", "metastore", "kvproto"] },
+  store: { imports: ["base", "rpc", "raft", "kvproto", "placement", "expression"] },
+  kvclient: { imports: ["base", "rpc", "kvproto"], testImports: ["store"] },
+  sql: { imports: ["base", "rpc", "mysql", "expression", "metastore", "kvproto", "kvclient"] },
   "shared-disk": { imports: ["base", "rpc", "mysql", "expression", "sql"] },
   operator: { imports: ["base", "rpc"] },
   dashboard: { imports: ["base", "rpc"] },
@@ -47,11 +50,11 @@ export const layers: Readonly<Record<string, Layer>> = {
 export const entries: Readonly<Record<string, readonly string[]>> = {
   cli: ["testing"],
   dashboard: ["page"],
+  kvproto: ["client", "keys", "testing"],
   mysql: ["errors", "testing"],
-  placement: ["client", "testing", "wire"],
   "shared-disk": ["testing"],
   sql: ["testing"],
-  store: ["testing", "wire"],
+  store: ["testing"],
 };
 
 /** Folders that are as pure as a `core/`, and are called by their subject. */

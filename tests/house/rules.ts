@@ -41,7 +41,8 @@ export function violations(sources: Sources): string[] {
         const [, name = "", ...deep] = specifier.split("/");
         if (deep.length > 0 && !entries[name]?.includes(deep.join("/"))) say(line, `${specifier} reaches behind the package's index`);
         if (top !== "packages" || name === packageName) continue;
-        if (!(layer?.imports.includes(name) || (isTest && testImports.includes(name)))) say(line, `${packageName} may not import ${name}`);
+        const isForTests = testImports.includes(name) || layer?.testImports?.includes(name) === true;
+        if (!(layer?.imports.includes(name) || (isTest && isForTests))) say(line, `${packageName} may not import ${name}`);
       } else if (specifier.startsWith(".")) {
         const target = posix.join(posix.dirname(path), specifier);
         if (top === "packages" && !target.startsWith(`packages/${packageName}/`)) say(line, `${specifier} leaves the package`);

@@ -3,7 +3,7 @@ import { mkdtemp, rm } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { type Clock, freePort, freePorts, nodeWorld, silentLogger } from "@skein/base";
-import { createPdClient } from "@skein/placement/client";
+import { createPdClient } from "@skein/kvproto/client";
 import { Simulation } from "@skein/sim";
 import { afterAll, beforeAll, describe, expect, test } from "vitest";
 import { startTestMaster } from "../../packages/migration/src/testing/master.ts";

@@ -3,10 +3,10 @@
  * a put that takes effect twice is not linearizable on any store; here a lost answer is an outcome that is not known.
  */
 import type { Random, World } from "@skein/base";
-import { createPdClient, type PdClient } from "@skein/placement/client";
+import { type errorpb, tikvpb } from "@skein/kvproto";
+import { createPdClient, type PdClient } from "@skein/kvproto/client";
 import { createRpcClient, isRpcError, type RpcClient } from "@skein/rpc";
 import type { KeyOperation, RegisterInput, RegisterOutput } from "@skein/sim";
-import { type errorpb, tikvpb } from "@skein/store/wire";
 
 interface Route {
   readonly context: {

@@ -4,7 +4,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { nodeWorld } from "@skein/base";
 import { planTopology, type RegionCluster, type RegionProcess, startRegionCluster } from "@skein/cli";
-import { createPdClient } from "@skein/placement/client";
+import { createPdClient } from "@skein/kvproto/client";
 import { isLong } from "@skein/sim";
 import { expect, test } from "vitest";
 import { until } from "../support/until.ts";

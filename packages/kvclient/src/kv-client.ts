@@ -1,7 +1,7 @@
 /** The region store's client: raw keys, transactions, snapshots and garbage collection. */
 import { CodedError, isAbort, type TlsFiles, type World } from "@skein/base";
-import { createPdClient, type PdClient } from "@skein/placement/client";
-import { tikvpb } from "@skein/store/wire";
+import { tikvpb } from "@skein/kvproto";
+import { createPdClient, type PdClient } from "@skein/kvproto/client";
 import { requireBytes } from "./core/require-bytes.ts";
 import { kvErrors } from "./errors.ts";
 import { eitherOf, Patience } from "./patience.ts";

@@ -2,7 +2,7 @@
 import { nodeWorld, type TlsFiles } from "@skein/base";
 import { createKvClient, type KvStoreClient } from "./kv-client.ts";
 
-export { pdClientErrors } from "@skein/placement/client";
+export { pdClientErrors } from "@skein/kvproto/client";
 export { kvErrors } from "./errors.ts";
 export type { GcResult, KvStoreClient, SnapshotOptions, StoreHealth, TransactOptions } from "./kv-client.ts";
 export type { KeyValue, RawClient, RawOptions, RawScanOptions, ScanRange, SwapResult } from "./raw/raw-client.ts";

@@ -4,8 +4,8 @@ import { join } from "node:path";
 import { nodeWorld } from "@skein/base";
 import { planTopology, type RegionCluster } from "@skein/cli";
 import { indexSpace, intHandle, recordSpace } from "@skein/expression";
+import { encodeKey } from "@skein/kvproto/keys";
 import { checkoutFolder } from "@skein/servers";
-import { encodeKey } from "@skein/store/wire";
 import { expect, test, vi } from "vitest";
 import { openSqlCluster, type SqlCluster } from "../../support/sql-cluster.ts";
 

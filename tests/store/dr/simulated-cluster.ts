@@ -1,8 +1,8 @@
 /** Real stores and the real placement driver under one seed, for the simulations of DR Auto-Sync and unsafe recovery. */
 import type { World } from "@skein/base";
+import type { dr, Label } from "@skein/kvproto";
 import { openMetastore } from "@skein/metastore";
-import type { Label, Loss } from "@skein/placement";
-import type { dr } from "@skein/placement/wire";
+import type { Loss } from "@skein/placement";
 import { expect, onTestFinished } from "vitest";
 import { storeMeta } from "../../../packages/placement/src/core/testing/views.ts";
 import type { Engine } from "../../../packages/store/src/engine/engine.ts";

@@ -1,11 +1,9 @@
 /** The real placement driver with all its components in a simulation. Calls of stores are delayed, and fail while they are cut off. */
 import { isCodedError, type World } from "@skein/base";
+import { metapb, pdpb, regionMessage, type StoreMeta, storeMessage } from "@skein/kvproto";
+import type { PdClient, RegionHeartbeatListener } from "@skein/kvproto/client";
 import type { Metastore } from "@skein/metastore";
-import type { StoreMeta } from "@skein/placement";
-import type { PdClient } from "@skein/placement/client";
-import { metapb, pdpb, regionMessage, storeMessage } from "@skein/placement/wire";
 import type { Simulation } from "@skein/sim";
-import type { RegionHeartbeatListener } from "../../../packages/placement/src/client/region-heartbeats.ts";
 import { pdComponents } from "../../../packages/placement/src/server/components.ts";
 import { launchPd } from "../../../packages/placement/src/server/config/process-config.ts";
 import { heartbeatOf } from "../../../packages/placement/src/server/convert.ts";

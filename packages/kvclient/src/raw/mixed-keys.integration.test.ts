@@ -1,6 +1,6 @@
 /** Raw keys and the keys of transactions in one cluster, in the same ranges. */
 import { nodeWorld } from "@skein/base";
-import { encodeKey } from "@skein/store/wire";
+import { encodeKey } from "@skein/kvproto/keys";
 import { describe, expect, test } from "vitest";
 import { startTestCluster, type TestCluster } from "../testing/cluster.ts";
 

@@ -3,7 +3,7 @@
  * part of it may have been done.
  */
 import { compareBytes, keyText, type World } from "@skein/base";
-import { type kvrpcpb, tikvpb } from "@skein/store/wire";
+import { type kvrpcpb, tikvpb } from "@skein/kvproto";
 import { earlierEnd, laterKey, nextKey } from "../core/keys.ts";
 import type { CachedRegion } from "../core/region-index.ts";
 import { requireBytes } from "../core/require-bytes.ts";

@@ -1,5 +1,5 @@
 import type { World } from "@skein/base";
-import type { RegionInfo } from "@skein/placement/client";
+import type { RegionInfo } from "@skein/kvproto/client";
 import { Simulation } from "@skein/sim";
 import { expect, test } from "vitest";
 import { kvErrors } from "../errors.ts";

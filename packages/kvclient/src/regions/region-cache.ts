@@ -1,8 +1,8 @@
 /** Where keys are: regions as the placement driver and the stores reported them, kept until an answer shows that they changed. */
 import { compareBytes, copyBytes, isInRange, type TlsFiles, type World } from "@skein/base";
-import type { PdClient, RegionInfo } from "@skein/placement/client";
-import type { metapb } from "@skein/placement/wire";
-import { encodeKey, userKeyFrom } from "@skein/store/wire";
+import type { metapb } from "@skein/kvproto";
+import type { PdClient, RegionInfo } from "@skein/kvproto/client";
+import { encodeKey, userKeyFrom } from "@skein/kvproto/keys";
 import { type CachedRegion, type RegionFacts, RegionIndex } from "../core/region-index.ts";
 import { kvErrors } from "../errors.ts";
 import type { Patience } from "../patience.ts";

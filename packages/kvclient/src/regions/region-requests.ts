@@ -5,8 +5,9 @@
  *                    ├─ `moved`: the keys belong to other regions now; the caller regroups them
  *                    └─ throws: timed out, or the request cannot be retried
  */
+
+import type { errorpb, kvrpcpb, tikvpb } from "@skein/kvproto";
 import { type Input, isRpcError, type RpcError, type UnaryMethod } from "@skein/rpc";
-import type { errorpb, kvrpcpb, tikvpb } from "@skein/store/wire";
 import type { CachedRegion, Replica } from "../core/region-index.ts";
 import { kvErrors } from "../errors.ts";
 import type { Patience } from "../patience.ts";

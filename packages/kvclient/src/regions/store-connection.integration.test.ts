@@ -1,6 +1,6 @@
 import { nodeWorld } from "@skein/base";
+import { tikvpb } from "@skein/kvproto";
 import { createServer, type Input, implement, RpcError, type StreamCall } from "@skein/rpc";
-import { tikvpb } from "@skein/store/wire";
 import { afterEach, expect, test } from "vitest";
 import { StoreConnection } from "./store-connection.ts";
 

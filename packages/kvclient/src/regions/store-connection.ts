@@ -3,8 +3,8 @@
  * in any order, and unary calls for the few that have no place on it.
  */
 import { type TlsFiles, TransientMap, type World } from "@skein/base";
+import { tikvpb } from "@skein/kvproto";
 import { type CallOptions, type ClientStream, createRpcClient, type Input, type RpcClient, RpcError, type UnaryMethod } from "@skein/rpc";
-import { tikvpb } from "@skein/store/wire";
 
 export type CommandKind = keyof tikvpb.BatchRequests & keyof tikvpb.BatchResponses;
 

@@ -1,9 +1,9 @@
 /** Stores and a placement driver in this process, over regions without Raft: for tests of the client. */
 import type { World } from "@skein/base";
-import { createPdClient } from "@skein/placement/client";
-import { type MemoryPd, startMemoryPd } from "@skein/placement/testing";
+import { createPdClient } from "@skein/kvproto/client";
+import { encodeKey } from "@skein/kvproto/keys";
+import { type MemoryPd, startMemoryPd } from "@skein/kvproto/testing";
 import { createMemoryRegions, type MemoryRegions, type MemoryRegionsOptions, type MemoryTikv, startMemoryTikv } from "@skein/store/testing";
-import { encodeKey } from "@skein/store/wire";
 import { createKvClient, type KvClient } from "../kv-client.ts";
 import { regionInfoOf, servingStore } from "./descriptions.ts";
 

@@ -1,6 +1,6 @@
 /** Memory regions and their stores, as a placement driver describes them. */
-import type { StoreMeta } from "@skein/placement";
-import type { RegionInfo } from "@skein/placement/client";
+import type { StoreMeta } from "@skein/kvproto";
+import type { RegionInfo } from "@skein/kvproto/client";
 import type { MemoryRegions } from "@skein/store/testing";
 
 export function regionInfoOf(regions: MemoryRegions, region: NonNullable<ReturnType<MemoryRegions["regionOf"]>>): RegionInfo {

@@ -1,10 +1,10 @@
 /** Stores and clients in one process without sockets, under a simulated clock: thousands of short lives of transactions in seconds. */
 import type { World } from "@skein/base";
-import type { PdClient } from "@skein/placement/client";
+import type { tikvpb } from "@skein/kvproto";
+import type { PdClient } from "@skein/kvproto/client";
 import { RpcError } from "@skein/rpc";
 import type { Simulation } from "@skein/sim";
 import { createLocalTikv, createMemoryRegions, LeaderDetector, type MemoryRegions, type MemoryRegionsOptions } from "@skein/store/testing";
-import type { tikvpb } from "@skein/store/wire";
 import { createRawClient, type RawClient, type RawOptions } from "../raw/raw-client.ts";
 import { type KeyMode, RegionCache, type RegionDirectory } from "../regions/region-cache.ts";
 import { RegionRequests } from "../regions/region-requests.ts";

@@ -8,8 +8,8 @@
  * If a store declines either of the first two, the commit falls back to 2PC.
  */
 import { compareBytes, isInRange, type World } from "@skein/base";
-import type { PdClient } from "@skein/placement/client";
-import type { kvrpcpb } from "@skein/store/wire";
+import type { kvrpcpb } from "@skein/kvproto";
+import type { PdClient } from "@skein/kvproto/client";
 import type { CachedRegion } from "../core/region-index.ts";
 import { kvErrors } from "../errors.ts";
 import { Patience } from "../patience.ts";

@@ -1,6 +1,6 @@
 /** A transaction as the stores see it: its locks, the heartbeat that keeps them alive, and its commit. The caller buffers the writes. */
 import { compareBytes, copyBytes, keyText, type Timer } from "@skein/base";
-import type { kvrpcpb } from "@skein/store/wire";
+import type { kvrpcpb } from "@skein/kvproto";
 import type { CachedRegion } from "../core/region-index.ts";
 import { kvErrors } from "../errors.ts";
 import { Patience } from "../patience.ts";

@@ -2,8 +2,9 @@
  * Concurrent transactions under every commit protocol, with lost responses, leader changes, splits, and clients that crash at any request.
  * The combined history must satisfy snapshot isolation.
  */
+
+import { encodeKey } from "@skein/kvproto/keys";
 import { checkSnapshotIsolation, type RecordedTransaction, Simulation, seeds } from "@skein/sim";
-import { encodeKey } from "@skein/store/wire";
 import { expect, test } from "vitest";
 import { kvErrors } from "../errors.ts";
 import { createSimulatedCluster } from "../testing/simulated-cluster.ts";

@@ -1,6 +1,6 @@
 /** A store's errors about keys, as the client reports them. */
 import { keyText } from "@skein/base";
-import type { kvrpcpb } from "@skein/store/wire";
+import type { kvrpcpb } from "@skein/kvproto";
 import { kvErrors } from "../errors.ts";
 
 export function keyError(error: kvrpcpb.KeyError, startTs: bigint): Error {

@@ -1,6 +1,6 @@
 import { keyText } from "@skein/base";
+import type { kvrpcpb } from "@skein/kvproto";
 import { Simulation } from "@skein/sim";
-import type { kvrpcpb } from "@skein/store/wire";
 import { expect, test } from "vitest";
 import type { RegionRequests } from "../regions/region-requests.ts";
 import { LockCommits } from "./lock-commits.ts";

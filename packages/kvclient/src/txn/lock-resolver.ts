@@ -6,8 +6,8 @@
  *                                   └─ async commit, expired ─ CheckSecondaryLocks decides ─ ResolveLock
  */
 import { keyText, type World } from "@skein/base";
-import type { PdClient } from "@skein/placement/client";
-import type { kvrpcpb } from "@skein/store/wire";
+import type { kvrpcpb } from "@skein/kvproto";
+import type { PdClient } from "@skein/kvproto/client";
 import { kvErrors } from "../errors.ts";
 import { Patience } from "../patience.ts";
 import { batchedKeys, type RegionWork, sendByRegion } from "../regions/by-region.ts";

@@ -1,6 +1,6 @@
 import { keyText } from "@skein/base";
+import { encodeKey } from "@skein/kvproto/keys";
 import { Simulation, seeds } from "@skein/sim";
-import { encodeKey } from "@skein/store/wire";
 import { expect, test } from "vitest";
 import { kvErrors } from "../errors.ts";
 import { createSimulatedCluster, type SimulatedClient, type SimulatedCluster } from "../testing/simulated-cluster.ts";

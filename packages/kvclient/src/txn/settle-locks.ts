@@ -1,4 +1,4 @@
-import type { kvrpcpb } from "@skein/store/wire";
+import type { kvrpcpb } from "@skein/kvproto";
 import type { Patience } from "../patience.ts";
 import { type Moved, moved } from "../regions/region-requests.ts";
 import { keyError } from "./key-errors.ts";

@@ -1,6 +1,6 @@
 /** All data as it was at one timestamp. */
 import { compareBytes, keyText, type World } from "@skein/base";
-import { coprocessor, type kvrpcpb } from "@skein/store/wire";
+import { coprocessor, type kvrpcpb } from "@skein/kvproto";
 import { earlierEnd, laterKey, nextKey } from "../core/keys.ts";
 import { requireBytes } from "../core/require-bytes.ts";
 import { kvErrors } from "../errors.ts";

@@ -3,8 +3,8 @@
  * must be present; the others must be applied entirely or not at all.
  */
 import type { Random } from "@skein/base";
+import { encodeKey } from "@skein/kvproto/keys";
 import { Simulation, seeds } from "@skein/sim";
-import { encodeKey } from "@skein/store/wire";
 import { describe, expect, test } from "vitest";
 import { kvErrors } from "../errors.ts";
 import { createSimulatedCluster, type SimulatedCluster } from "../testing/simulated-cluster.ts";

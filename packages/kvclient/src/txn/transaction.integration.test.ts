@@ -1,8 +1,9 @@
 import { nodeWorld } from "@skein/base";
+import { type kvrpcpb, tikvpb } from "@skein/kvproto";
+import { encodeKey } from "@skein/kvproto/keys";
 import { createRpcClient, type Input, type UnaryMethod } from "@skein/rpc";
 import { RegionError } from "@skein/store";
 import type { MemoryTikv } from "@skein/store/testing";
-import { encodeKey, type kvrpcpb, tikvpb } from "@skein/store/wire";
 import { describe, expect, test } from "vitest";
 import { kvErrors } from "../errors.ts";
 import { createKvClient } from "../kv-client.ts";

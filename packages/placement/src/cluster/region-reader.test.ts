@@ -1,9 +1,8 @@
 import { seededRandom } from "@skein/base";
+import { metapb, regionMessage } from "@skein/kvproto";
 import { expect, test } from "vitest";
 import type { Peer, RegionMeta } from "../core/model.ts";
 import { pdErrors } from "../errors.ts";
-import { regionMessage } from "../wire/convert.ts";
-import { Region } from "../wire/metapb.ts";
 import { RegionReader } from "./region-reader.ts";
 import { metaOf } from "./region-record.ts";
 
@@ -26,7 +25,7 @@ test("regions are read as they were written: ids, keys of any bytes, roles, witn
         isWitness: random.chance(0.2),
       })),
     });
-  const messages = regions.map((region) => Region.encode(regionMessage(region)));
+  const messages = regions.map((region) => metapb.Region.encode(regionMessage(region)));
   const bytes = Buffer.concat(messages);
   const reader = new RegionReader();
   reader.set(bytes);
@@ -42,7 +41,7 @@ test("unknown fields are ignored; unknown roles and truncated records are refuse
     return metaOf(reader.read(0, bytes.length));
   };
   const later = Uint8Array.of(0x7a, 2, 1, 2, 0x80, 1, 9);
-  const region = Region.encode({ id: 5, peers: [{ id: 6, store_id: 7 }] });
+  const region = metapb.Region.encode({ id: 5, peers: [{ id: 6, store_id: 7 }] });
   expect(read(Buffer.concat([later, region, later])).peers).toEqual([{ id: 6, storeId: 7, role: "voter", isWitness: false }]);
   expect(() => read(Uint8Array.of(0x2a, 2, 24, 9))).toThrow(pdErrors.invalidRegion.message("the role of a peer is unknown"));
   expect(() => read(region.subarray(0, region.length - 1))).toThrow("malformed message");

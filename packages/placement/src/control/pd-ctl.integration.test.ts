@@ -1,8 +1,8 @@
 /** pd-ctl and HTTP against a real placement driver with stores that only report: outputs and exit codes, word for word (`testing/*.txt`). */
 import { fileURLToPath } from "node:url";
+import { createPdClient } from "@skein/kvproto/client";
 import { runScenario, scenarioFiles, updateScenarios } from "@skein/sim";
 import { afterAll, beforeAll, describe, expect, test } from "vitest";
-import { createPdClient } from "../client/index.ts";
 import { regionView } from "../core/testing/views.ts";
 import { pdComponents } from "../server/components.ts";
 import { Pd } from "../server/pd.ts";

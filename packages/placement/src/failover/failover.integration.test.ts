@@ -1,8 +1,8 @@
 /** pd-ctl against a real placement driver. Stores are scripted: 1 is in the east, 2 and 3 are in the west. */
 import { mkdir, readFile, writeFile } from "node:fs/promises";
 import { nodeWorld, type World } from "@skein/base";
+import { createPdClient } from "@skein/kvproto/client";
 import { expect, test } from "vitest";
-import { createPdClient } from "../client/index.ts";
 import { runPdCtl } from "../control/pd-ctl.ts";
 import { pdComponents } from "../server/components.ts";
 import type { PdConfig } from "../server/config/process-config.ts";

@@ -1,10 +1,10 @@
 /** The conversation with the surviving stores: a plan goes out in the answer to a heartbeat, and a report comes back in another. */
 import { unlessAborted } from "@skein/base";
+import type { pdpb } from "@skein/kvproto";
 import type { Input } from "@skein/rpc";
 import { isDisconnected } from "../cluster/core/store-state.ts";
 import type { StoreId, StoreMeta } from "../core/model.ts";
 import type { PdServices } from "../server/services.ts";
-import type * as pdpb from "../wire/pdpb.ts";
 import { idList } from "./core/losses.ts";
 import type { StoreReport } from "./core/survey.ts";
 import { partOf, type ReportPart, reportOf } from "./messages.ts";

@@ -1,9 +1,9 @@
 /** Reports and plans on the wire. */
+
+import { type pdpb, peerMessage, peerOf, regionMessage } from "@skein/kvproto";
 import type { Input } from "@skein/rpc";
 import { labelOf } from "../cluster/core/store-state.ts";
 import type { RegionId, StoreId, StoreMeta } from "../core/model.ts";
-import { peerMessage, peerOf, regionMessage } from "../wire/convert.ts";
-import type * as pdpb from "../wire/pdpb.ts";
 import type { Stage } from "./core/planner.ts";
 import type { StorePlan } from "./core/store-plans.ts";
 import type { Replica, StoreReport } from "./core/survey.ts";

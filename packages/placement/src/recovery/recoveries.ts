@@ -2,12 +2,12 @@
 
 import { createHash } from "node:crypto";
 import { timeLimit } from "@skein/base";
+import type { pdpb } from "@skein/kvproto";
 import type { Input } from "@skein/rpc";
 import { disconnectedAfterMs, isDisconnected } from "../cluster/core/store-state.ts";
 import type { StoreId, StoreMeta } from "../core/model.ts";
 import type { RecoveryPoint } from "../replication/core/measurement.ts";
 import type { PdServices } from "../server/services.ts";
-import type * as pdpb from "../wire/pdpb.ts";
 import { type Failure, failedStoresOf, lastKnownIn, unknownStoresOf } from "./cluster-facts.ts";
 import { decisionOf, drLagIn, expectedLosses, idList, type Loss } from "./core/losses.ts";
 import { surveyOf } from "./core/survey.ts";

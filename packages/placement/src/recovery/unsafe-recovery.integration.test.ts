@@ -1,11 +1,11 @@
 /** A real placement driver over HTTP and gRPC, with scripted stores: 1 and 2 survive, 4 and 5 have failed. */
 import { nodeWorld, type World } from "@skein/base";
+import { regionMessage } from "@skein/kvproto";
+import { createPdClient, type PdClient } from "@skein/kvproto/client";
 import { afterEach, beforeEach, expect, test, vi } from "vitest";
-import { createPdClient, type PdClient } from "../client/index.ts";
 import type { RegionMeta } from "../core/model.ts";
 import { pdComponents } from "../server/components.ts";
 import { startTestPd, type TestPd, testRegion, testStore } from "../server/testing/pd-harness.ts";
-import { regionMessage } from "../wire/convert.ts";
 import type { StageOutput } from "./journal.ts";
 import type { DryRun } from "./recoveries.ts";
 

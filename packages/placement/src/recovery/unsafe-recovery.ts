@@ -36,6 +36,7 @@ export function createUnsafeRecovery(hooks: RecoveryHooks): UnsafeRecovery {
     onUnknownStoreHeartbeat: (id) => recoveries?.noteUnknownStore(id),
     isStoreBanned: (id) => recoveries?.journal.removedStores.includes(id) === true,
     refuseSplit: () => (isRunning() ? pdErrors.schedulingHalted.message() : null),
-    addMetrics: (page) => page.gauge("pd_unsafe_recovery_running", "1 while an unsafe recovery pauses scheduling.").set(Number(isRunning())),
+    addMetrics: (page) =>
+      page.gauge("pd_unsafe_recovery_running", "1 while an unsafe recovery pauses scheduling.").set(Number(isRunning())),
   };
 }

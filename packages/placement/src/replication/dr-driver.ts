@@ -1,10 +1,10 @@
 /** Runs the state machine of DR Auto-Sync for one term of leadership. A state is durable before any store receives it. */
 import { type DurationSample, withSample } from "@skein/dashboard/page";
+import type { dr } from "@skein/kvproto";
 import type { StoreId } from "../core/model.ts";
 import { pdErrors } from "../errors.ts";
 import type { RuleSet } from "../rules/core/rule-set.ts";
 import type { PdServices } from "../server/services.ts";
-import type { Order, Report, StoreLag } from "../wire/dr.ts";
 import { Contacts } from "./core/contacts.ts";
 import { Coverage } from "./core/coverage.ts";
 import { warnings } from "./core/explain.ts";
@@ -102,11 +102,11 @@ export class DrDriver {
     this.lagHistory = withSample(this.lagHistory, this.#pd.world.clock.nowMs(), partial && entries === 0 ? -1 : seconds);
   }
 
-  heard(id: StoreId, report?: Report): void {
+  heard(id: StoreId, report?: dr.Report): void {
     this.#contacts.heard(id, this.#pd.world.clock.monotonicMs(), report);
   }
 
-  order(): Order {
+  order(): dr.Order {
     const { phase, id, primaryStores, drStores } = this.#state;
     const stores = phase === "majority" ? [] : this.#pd.cluster.stores().map(({ meta }) => meta.id);
     return { phase, state_id: id, primary_stores: primaryStores, dr_stores: drStores, paused_stores: pausedStores(this.#state, stores) };
@@ -121,7 +121,7 @@ export class DrDriver {
     return { state, facts, progress: this.#progress, regionCount, lag };
   }
 
-  #lags(state: DrState, facts: Facts): StoreLag[] {
+  #lags(state: DrState, facts: Facts): dr.StoreLag[] {
     const measuring = state.phase === "majority" ? [] : facts.stores.filter((store) => isUp(store) && store.stateId === state.id);
     return measuring.flatMap(({ id }) => this.#contacts.lagOf(id) ?? []);
   }

@@ -1,7 +1,7 @@
 /** The replication mode of a placement driver, as stores, scripts and its next start see it. */
 import { readFile } from "node:fs/promises";
+import { createPdClient } from "@skein/kvproto/client";
 import { expect, test } from "vitest";
-import { createPdClient } from "../client/index.ts";
 import { startTestPd, testRegion, testStore } from "../server/testing/pd-harness.ts";
 import { createReplicationMode } from "./replication-mode.ts";
 

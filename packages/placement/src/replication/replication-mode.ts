@@ -70,8 +70,8 @@ export function createReplicationMode(rules: () => RuleSet | null = () => null):
       };
     },
     addMetrics: (page) => {
- if (term !== null) addMetrics(page, term.driver);
-},
+      if (term !== null) addMetrics(page, term.driver);
+    },
   };
 }
 

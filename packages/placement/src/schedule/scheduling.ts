@@ -5,13 +5,13 @@
  *   start ──(most regions have a leader, or 5 minutes)──▶ patrol and schedulers run ──▶ until the lead is lost
  */
 import type { Logger, World } from "@skein/base";
+import type { pdpb } from "@skein/kvproto";
 import type { PeerId, RegionId, RegionView, StoreId, StoreView } from "../core/model.ts";
 import type { RegionAction } from "../core/region-action.ts";
 import type { MetricsPage, PdComponent, SplitAsk } from "../server/component.ts";
 import { readsOf, writesOf } from "../server/convert.ts";
 import type { HttpRoute } from "../server/http-routes.ts";
 import type { PdServices } from "../server/services.ts";
-import type * as pdpb from "../wire/pdpb.ts";
 import { addAndPush, scatterRegion, scatterRegions, splitAt, wireStatus } from "./actions.ts";
 import { type CheckerName, checkRegion } from "./core/checkers/patrol.ts";
 import { createReplicaPolicy } from "./core/checkers/replica-policy.ts";
@@ -121,8 +121,8 @@ export function createScheduling(policySource: PolicySource = () => null, isHalt
     splitRegions: async (keys, retriesMax) =>
       state === null ? { finishedPercentage: 0, regionIds: [] } : splitAt(state, keys, retriesMax),
     addMetrics: (page) => {
- if (state !== null) addMetrics(page, state);
-},
+      if (state !== null) addMetrics(page, state);
+    },
   };
 }
 
@@ -445,5 +445,6 @@ function addMetrics(page: MetricsPage, state: SchedulingState): void {
   for (const { operator } of state.controller.list()) operators.inc({ type: operator.description });
   const status = page.gauge("pd_scheduler_status", "Whether a scheduler may run: 1, or pauses: 0.", "kind", "type");
   const nowMs = state.services.world.clock.nowMs();
-  for (const scheduler of state.schedulers.values()) status.set({ kind: scheduler.name, type: "allow" }, isPaused(scheduler, nowMs) ? 0 : 1);
+  for (const scheduler of state.schedulers.values())
+    status.set({ kind: scheduler.name, type: "allow" }, isPaused(scheduler, nowMs) ? 0 : 1);
 }

@@ -4,14 +4,12 @@
  *   lead won, cluster bootstrapped ─▶ component.start(services, signal) for each, in order ─▶ requests are answered
  *   lead lost                     ─▶ the signal aborts, components are forgotten; the next term starts new ones
  */
-import type { Counter, Gauge } from "prom-client";
+
+import type { dr, metapb, pdpb, replication_modepb } from "@skein/kvproto";
 import type { Input } from "@skein/rpc";
+import type { Counter, Gauge } from "prom-client";
 import type { RegionId, RegionView, StoreId, StoreView } from "../core/model.ts";
 import type { RegionAction } from "../core/region-action.ts";
-import type * as dr from "../wire/dr.ts";
-import type * as metapb from "../wire/metapb.ts";
-import type * as pdpb from "../wire/pdpb.ts";
-import type * as replication_modepb from "../wire/replication_modepb.ts";
 import type { HttpRoute } from "./http-routes.ts";
 import type { PdServices } from "./services.ts";
 

@@ -1,12 +1,10 @@
-/** Converts heartbeats, actions and errors to and from wire messages. Conversions shared with clients are in `wire/convert.ts`. */
+/** Converts heartbeats, actions and errors to and from wire messages. Conversions shared with clients are in `@skein/kvproto`. */
 
+import { storeOf as knownStoreOf, type metapb, type pdpb, peerMessage, regionMessage } from "@skein/kvproto";
 import type { Input } from "@skein/rpc";
 import type { DownPeer, Peer, PeerRole, RegionMeta, RegionView, StoreMeta, StoreStats } from "../core/model.ts";
 import type { RegionAction } from "../core/region-action.ts";
 import { pdErrors } from "../errors.ts";
-import { storeOf as knownStoreOf, peerMessage, regionMessage } from "../wire/convert.ts";
-import type * as metapb from "../wire/metapb.ts";
-import type * as pdpb from "../wire/pdpb.ts";
 
 const mib = 1024 * 1024;
 

@@ -3,10 +3,10 @@
  * by every member; the store itself says what holds.
  */
 import { isAbort, isCodedError } from "@skein/base";
+import type { pdpb } from "@skein/kvproto";
 import { type Metastore, metastoreErrors, type Operation } from "@skein/metastore";
 import { type Input, RpcError, type StreamCall, type StreamListener } from "@skein/rpc";
 import { detailOf } from "../errors.ts";
-import type * as pdpb from "../wire/pdpb.ts";
 
 const defaultPath = "/global/config/";
 const changesMax = 128;

@@ -5,8 +5,7 @@ import { HttpRefusal, inputRefusal, refusal } from "./http-routes.ts";
 export function goJson(value: unknown, isCompact = false): string {
   const text = JSON.stringify(
     value,
-    (_key, each: unknown) =>
-      typeof each === "bigint" ? JSON.rawJSON(each.toString()) : each,
+    (_key, each: unknown) => (typeof each === "bigint" ? JSON.rawJSON(each.toString()) : each),
     isCompact ? undefined : 2,
   );
   // Go closes empty lists and objects on the line where they open, as JSON.stringify does.

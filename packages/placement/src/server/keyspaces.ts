@@ -2,15 +2,16 @@
  * Keyspaces: the one that all keys of this store belong to, as clients and consoles ask for it. Stores speak the API without keyspaces in
  * keys, so no others can be made.
  */
+
+import type { keyspacepb } from "@skein/kvproto";
 import { notUint } from "../core/value-words.ts";
 import { pdErrors } from "../errors.ts";
-import type { KeyspaceMeta } from "../wire/keyspacepb.ts";
 import { HttpRefusal, type HttpRoute, type PdHttpAnswer, refusal } from "./http-routes.ts";
 import { goJsonWide } from "./json.ts";
 
 export const defaultKeyspace = { id: 0, name: "DEFAULT" } as const;
 
-export function keyspaceMeta(bootstrapTimeNs: bigint): KeyspaceMeta {
+export function keyspaceMeta(bootstrapTimeNs: bigint): keyspacepb.KeyspaceMeta {
   const createdS = Number(bootstrapTimeNs / 1_000_000_000n);
   return { ...defaultKeyspace, state: "ENABLED", created_at: createdS, state_changed_at: createdS };
 }

@@ -2,10 +2,9 @@
 
 import type { World } from "@skein/base";
 import { withPage } from "@skein/dashboard/page";
+import { dr, pdpb } from "@skein/kvproto";
 import { createServer, implement, RpcError, type RpcServer, type ServerTls } from "@skein/rpc";
 import { pdErrors } from "../errors.ts";
-import * as dr from "../wire/dr.ts";
-import * as pdpb from "../wire/pdpb.ts";
 import type { PdConfig } from "./config/process-config.ts";
 import { createHttpRouter } from "./http-router.ts";
 import { type HttpRoute, json } from "./http-routes.ts";

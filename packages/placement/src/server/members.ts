@@ -1,8 +1,8 @@
 /** The placement driver's members, their health and their leader. */
 
 import type { Logger, World } from "@skein/base";
+import { pdpb } from "@skein/kvproto";
 import type { EtcdCluster, KeyValue, Metastore } from "@skein/metastore";
-import * as pdpb from "../wire/pdpb.ts";
 import { nextLeaderKey } from "./leadership.ts";
 
 export type Member = Omit<pdpb.Member, "dc_location">;

@@ -1,12 +1,9 @@
 /** The other services on the placement driver's port: shared configuration, metadata, groups and the keyspace. */
+
+import { keyspacepb, meta_storagepb as meta, metapb, pdpb, resource_manager } from "@skein/kvproto";
+import { createPdClient } from "@skein/kvproto/client";
 import { createRpcClient, type RpcClient, type RpcError } from "@skein/rpc";
 import { afterAll, beforeAll, describe, expect, test } from "vitest";
-import { createPdClient } from "../client/index.ts";
-import * as keyspacepb from "../wire/keyspacepb.ts";
-import * as meta from "../wire/meta_storagepb.ts";
-import * as metapb from "../wire/metapb.ts";
-import * as pdpb from "../wire/pdpb.ts";
-import { ResourceGroup, resourceManager } from "../wire/resource_manager.ts";
 import { pdComponents } from "./components.ts";
 import { startTestPd, type TestPd, testRegion, testStore } from "./testing/pd-harness.ts";
 
@@ -150,7 +147,7 @@ describe("metadata for clients", () => {
 });
 
 describe("resource groups", () => {
-  const { methods } = resourceManager;
+  const { methods } = resource_manager.resourceManager;
   const settings = (fill: number) => ({ r_u: { settings: { fill_rate: fill, burst_limit: fill } } });
 
   test("a default group exists, and others can be added, changed and deleted", async () => {
@@ -172,7 +169,7 @@ describe("resource groups", () => {
     ]);
     // Where standard clients look for it.
     const kept = await rpc.request(meta.metaStorage.methods.Get, { header, key: bytes("resource_group/settings/batch") });
-    expect(ResourceGroup.decode(kept.kvs[0]?.value as Uint8Array).name).toBe("batch");
+    expect(resource_manager.ResourceGroup.decode(kept.kvs[0]?.value as Uint8Array).name).toBe("batch");
     await rpc.request(methods.DeleteResourceGroup, { resource_group_name: "batch" });
     await expect(rpc.request(methods.GetResourceGroup, { resource_group_name: "batch" })).rejects.toThrow(/does not exist/);
     await expect(rpc.request(methods.DeleteResourceGroup, { resource_group_name: "default" })).rejects.toThrow(/reserved/);

@@ -1,12 +1,9 @@
 /** gRPC services beside pdpb.PD on the same port: metadata to read and watch, groups of resource control, the one keyspace. */
 import { isCodedError } from "@skein/base";
+import { keyspacepb, meta_storagepb as meta, type pdpb, resource_manager } from "@skein/kvproto";
 import { type KeyValue, type Metastore, metastoreErrors, selectionOf } from "@skein/metastore";
 import { type Implementation, type Input, implement, RpcError } from "@skein/rpc";
 import { detailOf, pdErrors } from "../errors.ts";
-import { keyspace } from "../wire/keyspacepb.ts";
-import * as meta from "../wire/meta_storagepb.ts";
-import type * as pdpb from "../wire/pdpb.ts";
-import { resourceManager } from "../wire/resource_manager.ts";
 import { answerWith } from "./global-config.ts";
 import { defaultKeyspace, keyspaceMeta, noKeyspaceText } from "./keyspaces.ts";
 import type { Pd } from "./pd.ts";
@@ -108,7 +105,7 @@ export function metaServices({ pd, store, control }: MetaServiceOptions): readon
     }
     return { body: "Success!" };
   };
-  const resources = implement(resourceManager, {
+  const resources = implement(resource_manager.resourceManager, {
     ListResourceGroups: async () => ({ groups: await control.groups() }),
     GetResourceGroup: async ({ resource_group_name: name }) => ({ group: await control.group(name) }),
     AddResourceGroup: ({ group }) => done(() => control.putGroup(group, true)),
@@ -122,7 +119,7 @@ export function metaServices({ pd, store, control }: MetaServiceOptions): readon
     cluster_id: pd.clusterId,
     ...(error === undefined ? {} : { error }),
   });
-  const spaces = implement(keyspace, {
+  const spaces = implement(keyspacepb.keyspace, {
     LoadKeyspace: (request) => {
       leads();
       checkCluster(request.header);

@@ -3,11 +3,10 @@ import { mkdtemp, readFile, rm } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join, resolve } from "node:path";
 import { type Child, freePort, nodeWorld } from "@skein/base";
+import { pdpb } from "@skein/kvproto";
+import { createPdClient, type PdClient } from "@skein/kvproto/client";
 import { createRpcClient } from "@skein/rpc";
-
 import { afterEach, describe, expect, test } from "vitest";
-import { createPdClient, type PdClient } from "../client/index.ts";
-import * as pdpb from "../wire/pdpb.ts";
 import { testRegion, testStore } from "./testing/pd-harness.ts";
 
 const world = nodeWorld();

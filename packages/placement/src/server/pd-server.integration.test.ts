@@ -1,11 +1,11 @@
 /** One placement driver in this process: what stores, clients and operators get from it. */
+
+import { pdpb, regionMessage } from "@skein/kvproto";
+import { createPdClient, type PdClient } from "@skein/kvproto/client";
 import { createRpcClient, type RpcClient, receivedBytes } from "@skein/rpc";
 import { afterAll, beforeAll, describe, expect, test } from "vitest";
-import { createPdClient, type PdClient } from "../client/index.ts";
 import type { RegionView } from "../core/model.ts";
 import type { RegionAction } from "../core/region-action.ts";
-import { regionMessage } from "../wire/convert.ts";
-import * as pdpb from "../wire/pdpb.ts";
 import type { PdComponent } from "./component.ts";
 import { health } from "./health.ts";
 import type { PdServices } from "./services.ts";

@@ -1,8 +1,8 @@
 /** The placement driver's gRPC services, assembled from the groups of methods in `grpc/`. */
+
+import { dr, pdpb } from "@skein/kvproto";
 import type { Metastore } from "@skein/metastore";
 import { type Implementation, implement } from "@skein/rpc";
-import * as dr from "../wire/dr.ts";
-import * as pdpb from "../wire/pdpb.ts";
 import { createGlobalConfig } from "./global-config.ts";
 import { type CallsOptions, createCalls } from "./grpc/calls.ts";
 import { clusterMethods } from "./grpc/cluster-methods.ts";

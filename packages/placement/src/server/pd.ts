@@ -5,6 +5,7 @@
  *   lead(…) ─▶ configuration, timestamps ─▶ bootstrapped? ─▶ stores, regions, parts ─▶ isServing ─▶ … ─▶ the lead's end: all forgotten
  */
 import { type Logger, type Random, TaskGroup, type World } from "@skein/base";
+import { dr, metapb, type pdpb, storeMessage } from "@skein/kvproto";
 import type { Metastore } from "@skein/metastore";
 import { LiveCluster } from "../cluster/live-cluster.ts";
 import { peerStride } from "../cluster/region-record.ts";
@@ -14,10 +15,6 @@ import { pdErrors } from "../errors.ts";
 import { leaderOf } from "../schedule/core/regions.ts";
 import { createIdAllocator, type ResettableIds } from "../tso/id-allocator.ts";
 import { startTso, type TsoSource } from "../tso/tso-driver.ts";
-import { storeMessage } from "../wire/convert.ts";
-import * as dr from "../wire/dr.ts";
-import * as metapb from "../wire/metapb.ts";
-import type * as pdpb from "../wire/pdpb.ts";
 import type { PdComponent, StoreHeartbeatAnswer } from "./component.ts";
 import { createConfigStore, type PdConfigStore } from "./config/config-store.ts";
 import type { DynamicConfig } from "./config/core/items.ts";

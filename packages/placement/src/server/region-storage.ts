@@ -4,12 +4,11 @@
  */
 import { DatabaseSync, type StatementSync } from "node:sqlite";
 import { type Logger, type Timer, turnOf, type World } from "@skein/base";
+import { metapb, regionMessage } from "@skein/kvproto";
 import { RegionReader } from "../cluster/region-reader.ts";
 import type { RegionRecord } from "../cluster/region-record.ts";
 import type { RegionId, RegionMeta } from "../core/model.ts";
 import { pdErrors } from "../errors.ts";
-import { regionMessage } from "../wire/convert.ts";
-import { Region } from "../wire/metapb.ts";
 
 export interface RegionStorage extends Disposable {
   save(region: RegionMeta): void;
@@ -59,7 +58,7 @@ class SqliteRegions implements RegionStorage {
   }
 
   save(region: RegionMeta): void {
-    this.#add(region.id, Region.encode(regionMessage(region)));
+    this.#add(region.id, metapb.Region.encode(regionMessage(region)));
   }
 
   delete(id: RegionId): void {

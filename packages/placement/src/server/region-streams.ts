@@ -1,10 +1,10 @@
 /** The open region heartbeat streams. They carry actions to leaders, and a broken one is the first sign that a store is gone. */
+
+import { type pdpb, peerMessage } from "@skein/kvproto";
 import type { Input } from "@skein/rpc";
 import type { Peer, RegionView, StoreId } from "../core/model.ts";
 import type { RegionAction } from "../core/region-action.ts";
 import { leaderOf } from "../schedule/core/regions.ts";
-import { peerMessage } from "../wire/convert.ts";
-import type * as pdpb from "../wire/pdpb.ts";
 import { actionMessage } from "./convert.ts";
 import type { OperatorSink } from "./services.ts";
 

@@ -7,9 +7,9 @@
  *   resource_group/settings/<name>   resource_manager.ResourceGroup
  */
 import { isRecord, parseDuration } from "@skein/base";
+import { resource_manager } from "@skein/kvproto";
 import type { Comparison, KeyValue, Metastore, Operation } from "@skein/metastore";
 import { type Input, RpcError } from "@skein/rpc";
-import { ResourceGroup } from "../wire/resource_manager.ts";
 import { type HttpRoute, refusal } from "./http-routes.ts";
 import { goJsonWide } from "./json.ts";
 
@@ -36,7 +36,7 @@ const controllerDefaults = {
 type ControllerConfig = typeof controllerDefaults;
 
 /** The unlimited group for clients that name no other. */
-export const defaultGroup: Input<ResourceGroup> = {
+export const defaultGroup: Input<resource_manager.ResourceGroup> = {
   name: "default",
   mode: "RUMode",
   r_u_settings: { r_u: { settings: { fill_rate: 2_147_483_647, burst_limit: -1 } } },
@@ -47,11 +47,11 @@ export interface ResourceControl {
   controller(): Promise<ControllerConfig>;
   /** Throws for an unknown item or an invalid value. */
   setController(item: string, value: unknown): Promise<void>;
-  groups(): Promise<readonly ResourceGroup[]>;
+  groups(): Promise<readonly resource_manager.ResourceGroup[]>;
   /** Throws `not_found`. */
-  group(name: string): Promise<ResourceGroup>;
+  group(name: string): Promise<resource_manager.ResourceGroup>;
   /** Throws `already_exists` on creation, `not_found` on update, and `invalid_argument` for an invalid name. */
-  putGroup(group: ResourceGroup | null, isNew: boolean): Promise<void>;
+  putGroup(group: resource_manager.ResourceGroup | null, isNew: boolean): Promise<void>;
   deleteGroup(name: string): Promise<void>;
 }
 
@@ -74,9 +74,9 @@ export function createResourceControl(
     const kept = JSON.parse(new TextDecoder().decode(item.value)) as Partial<ControllerConfig>;
     return { ...controllerDefaults, ...kept, "request-unit": { ...controllerDefaults["request-unit"], ...kept["request-unit"] } };
   };
-  const groupOf = (name: string, item: KeyValue | null): ResourceGroup | null => {
-    if (item !== null) return ResourceGroup.decode(item.value);
-    return name === defaultGroup.name ? ResourceGroup.decode(ResourceGroup.encode(defaultGroup)) : null;
+  const groupOf = (name: string, item: KeyValue | null): resource_manager.ResourceGroup | null => {
+    if (item !== null) return resource_manager.ResourceGroup.decode(item.value);
+    return name === defaultGroup.name ? resource_manager.ResourceGroup.decode(resource_manager.ResourceGroup.encode(defaultGroup)) : null;
   };
   const missing = (name: string) => new RpcError("not_found", `the resource group ${JSON.stringify(name)} does not exist`);
   return {
@@ -85,9 +85,11 @@ export function createResourceControl(
       change(controllerKey, (now) => ({ op: "put", key: controllerKey, value: JSON.stringify(changed(controllerOf(now), item, value)) })),
     groups: async () => {
       const { items } = await store.range({ prefix: settingsPrefix });
-      const groups = items.map(({ value }) => ResourceGroup.decode(value));
+      const groups = items.map(({ value }) => resource_manager.ResourceGroup.decode(value));
       const isDefaultKept = groups.some(({ name }) => name === defaultGroup.name);
-      return isDefaultKept ? groups : [ResourceGroup.decode(ResourceGroup.encode(defaultGroup)), ...groups];
+      return isDefaultKept
+        ? groups
+        : [resource_manager.ResourceGroup.decode(resource_manager.ResourceGroup.encode(defaultGroup)), ...groups];
     },
     group: async (name) => {
       const group = groupOf(name, await store.get(settingsPrefix + name));
@@ -103,7 +105,7 @@ export function createResourceControl(
         const before = groupOf(name, item);
         if (isNew && before !== null) throw new RpcError("already_exists", `the resource group ${JSON.stringify(name)} already exists`);
         if (!isNew && before === null) throw missing(name);
-        return { op: "put", key: settingsPrefix + name, value: ResourceGroup.encode(group) };
+        return { op: "put", key: settingsPrefix + name, value: resource_manager.ResourceGroup.encode(group) };
       });
     },
     deleteGroup: async (name) => {

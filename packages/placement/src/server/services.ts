@@ -1,9 +1,9 @@
 /** The services that the placement driver offers to its components. */
 import type { Logger, Random, World } from "@skein/base";
+import type { pdpb } from "@skein/kvproto";
 import type { Comparison, Operation } from "@skein/metastore";
 import type { ClusterView, Label, RegionId, RegionView, StoreId, StoreView } from "../core/model.ts";
 import type { RegionAction } from "../core/region-action.ts";
-import type * as pdpb from "../wire/pdpb.ts";
 import type { DynamicConfig } from "./config/core/items.ts";
 
 export interface PdServices {

@@ -1,4 +1,6 @@
 /** The records of the stores. Every change is durable before it becomes visible. */
+
+import { metapb, storeMessage } from "@skein/kvproto";
 import { compareVersions, plainVersion } from "../cluster/core/semver.ts";
 import {
   buryStore,
@@ -15,8 +17,6 @@ import type { LiveCluster } from "../cluster/live-cluster.ts";
 import type { Label, StoreId, StoreMeta, StoreView } from "../core/model.ts";
 import { pdErrors } from "../errors.ts";
 import type { ResettableIds } from "../tso/id-allocator.ts";
-import { storeMessage } from "../wire/convert.ts";
-import * as metapb from "../wire/metapb.ts";
 import type { PdConfigStore } from "./config/config-store.ts";
 import { storeOf } from "./convert.ts";
 import type { PdServices, StoreAdmin } from "./services.ts";

@@ -1,14 +1,15 @@
 /** The stream of timestamps: each request is answered with the last timestamp of its batch, in the order of the requests. */
+
+import type { pdpb } from "@skein/kvproto";
 import { type Input, RpcError, type StreamCall, type StreamListener } from "@skein/rpc";
 import { pdErrors } from "../errors.ts";
-import type { TsoRequest, TsoResponse } from "../wire/pdpb.ts";
 import type { Pd } from "./pd.ts";
 
 /** Larger batches would exceed one millisecond's logical counter. */
 const countMax = 2 ** 17;
 const waitsMax = 10;
 
-export function startTsoStream(pd: Pd, call: StreamCall<TsoResponse>): StreamListener<TsoRequest> {
+export function startTsoStream(pd: Pd, call: StreamCall<pdpb.TsoResponse>): StreamListener<pdpb.TsoRequest> {
   const header = { cluster_id: pd.clusterId };
   /** Requests that wait for the next move of the oracle; those that come after them wait behind. */
   const queue: number[] = [];
@@ -16,7 +17,7 @@ export function startTsoStream(pd: Pd, call: StreamCall<TsoResponse>): StreamLis
   const answer = (count: number): boolean => {
     const time = pd.tso.take(count);
     if (time === null) return false;
-    call.send({ header, count, timestamp: time } satisfies Input<TsoResponse>);
+    call.send({ header, count, timestamp: time } satisfies Input<pdpb.TsoResponse>);
     return true;
   };
   const onMove = () => {

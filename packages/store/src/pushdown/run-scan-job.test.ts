@@ -1,5 +1,6 @@
 import { keyText, seededRandom } from "@skein/base";
 import { decodeScanOutput, defaultEvalSettings, encodeRow, encodeScanTask } from "@skein/expression";
+import { encodeKey } from "@skein/kvproto/keys";
 import { expect, test } from "vitest";
 import { BufferedEngine } from "../engine/buffered/buffered-engine.ts";
 import { CachedEngine } from "../engine/cached/cached-engine.ts";
@@ -7,7 +8,7 @@ import { spanOf } from "../engine/cached/page.ts";
 import { PageCache } from "../engine/cached/page-cache.ts";
 import type { Engine, KeyRange } from "../engine/engine.ts";
 import { createMemoryEngine } from "../engine/memory-engine.ts";
-import { encodeKey, versionKey } from "../txn/core/keys.ts";
+import { versionKey } from "../txn/core/keys.ts";
 import { encodeLock, encodeWrite, rollbackRecord } from "../txn/core/records.ts";
 import { scan } from "../txn/scan.ts";
 import { cachedScans } from "./cached-scans.ts";

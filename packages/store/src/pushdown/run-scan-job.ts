@@ -1,10 +1,11 @@
 /** Runs a scan program over the versions that are visible at a timestamp. The work per row is synchronous and copies as little as it can. */
 import { causeText, compareBytes, copyBytes, keyText } from "@skein/base";
 import { decodeScanTask, encodeScanOutput, handleColumnId, type RunningScan, type ScanTask, startScan } from "@skein/expression";
+import { decodeKey, encodedLength, encodeKey } from "@skein/kvproto/keys";
 import { type PackedPairs, pairAt, pairCount } from "../engine/cached/page.ts";
 import type { EngineReader, KeyRange, Pair } from "../engine/engine.ts";
 import { isFenced } from "../txn/core/key-state.ts";
-import { decodeKey, encodedLength, encodeKey, isEncodedKey, keyOfVersion, versionKey } from "../txn/core/keys.ts";
+import { isEncodedKey, keyOfVersion, versionKey } from "../txn/core/keys.ts";
 import { lockForReader } from "../txn/core/read.ts";
 import { decodeLock, decodeWrite } from "../txn/core/records.ts";
 import { valueOf } from "../txn/reader.ts";

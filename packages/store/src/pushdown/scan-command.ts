@@ -1,10 +1,10 @@
 import { copyBytes } from "@skein/base";
+import { coprocessor } from "@skein/kvproto";
+import { decodeKey } from "@skein/kvproto/keys";
 import type { Input } from "@skein/rpc";
 import type { RegionContext } from "../region-kv.ts";
-import { decodeKey } from "../txn/core/keys.ts";
 import { encodedRange } from "../txn/ranges.ts";
 import type { Transactions } from "../txn/transactions.ts";
-import { coprocessor } from "../wire/index.ts";
 import type { ScanRunner } from "./scan-job.ts";
 
 interface Services {

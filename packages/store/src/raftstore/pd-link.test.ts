@@ -1,4 +1,4 @@
-import type { pdpb } from "@skein/placement/wire";
+import type { pdpb } from "@skein/kvproto";
 import { expect, test } from "vitest";
 import { actionOf } from "./pd-link.ts";
 

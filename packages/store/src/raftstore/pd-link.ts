@@ -1,8 +1,17 @@
 /** The store's interface to the placement driver. `createPdLink` wraps a client; tests use a model. */
 
-import type { RegionMeta, StoreMeta } from "@skein/placement";
-import { type PdClient, pdClientErrors } from "@skein/placement/client";
-import { type dr, type eraftpb, type metapb, type pdpb, regionMessage, regionOf, type replication_modepb } from "@skein/placement/wire";
+import {
+  type dr,
+  type eraftpb,
+  type metapb,
+  type pdpb,
+  type RegionMeta,
+  regionMessage,
+  regionOf,
+  type replication_modepb,
+  type StoreMeta,
+} from "@skein/kvproto";
+import { type PdClient, pdClientErrors } from "@skein/kvproto/client";
 import type { Input } from "@skein/rpc";
 import type { Epoch, PeerChange, Region, SplitPart } from "./core/region.ts";
 import { raftstoreErrors } from "./errors.ts";

@@ -1,6 +1,8 @@
 /** Raw keys share their column families with transactions. What transactions store there does not exist for a raw request. */
+
+import { encodedLength } from "@skein/kvproto/keys";
 import type { EngineReader } from "../engine/engine.ts";
-import { encodedLength, isEncodedKey, isVersionKey, keyOfVersion, timestampOf } from "../txn/core/keys.ts";
+import { isEncodedKey, isVersionKey, keyOfVersion, timestampOf } from "../txn/core/keys.ts";
 import { decodeLock, decodeWrite, hasLongValue, type Lock, type Write } from "../txn/core/records.ts";
 
 export type RawFamily = "default" | "lock" | "write";

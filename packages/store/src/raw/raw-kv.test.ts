@@ -1,12 +1,13 @@
 import { crc64, seededRandom } from "@skein/base";
+import { kvrpcpb } from "@skein/kvproto";
+import { encodeKey } from "@skein/kvproto/keys";
 import { Simulation } from "@skein/sim";
 import { describe, expect, test } from "vitest";
 import { RegionError } from "../region-kv.ts";
 import { createMemoryRegions, type MemoryRegionsOptions } from "../testing/memory-region-kv.ts";
 import { ConcurrencyManager, Leads } from "../txn/concurrency.ts";
-import { encodeKey, versionKey } from "../txn/core/keys.ts";
+import { versionKey } from "../txn/core/keys.ts";
 import type { CommandContext } from "../txn/scheduler.ts";
-import { kvrpcpb } from "../wire/index.ts";
 import { RawKv } from "./raw-kv.ts";
 
 const bytes = (text: string) => new Uint8Array(Buffer.from(text));

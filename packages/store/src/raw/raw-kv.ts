@@ -1,6 +1,7 @@
 /** The raw requests of `tikvpb.Tikv`, whose region errors are thrown as `RegionError`. */
 
 import { type Clock, compareBytes, copyBytes, crc64, keyText } from "@skein/base";
+import type { kvrpcpb } from "@skein/kvproto";
 import type { Input } from "@skein/rpc";
 import type { EngineReader, KeyRange } from "../engine/engine.ts";
 import { storeErrors } from "../errors.ts";
@@ -11,7 +12,6 @@ import { removeRange } from "../txn/ranges.ts";
 import { after } from "../txn/reader.ts";
 import { type CommandContext, checkInRegion, checkWanted } from "../txn/scheduler.ts";
 import { answerBytesMax } from "../txn/transactions.ts";
-import type { kvrpcpb } from "../wire/index.ts";
 import { type RawValue, readExpiry, withExpiry } from "./core/expiry.ts";
 import { isTransactional, mayBeTransactional, type RawFamily } from "./ownership.ts";
 import { RawLatches } from "./raw-latches.ts";

@@ -1,10 +1,10 @@
 /** Random raw requests to one region after the other, against maps that do the same; with and without a time to live. */
 import { crc64, type Random, seededRandom } from "@skein/base";
+import { kvrpcpb } from "@skein/kvproto";
 import { Simulation, seeds } from "@skein/sim";
 import { describe, expect, test } from "vitest";
 import { createMemoryRegions } from "../testing/memory-region-kv.ts";
 import { ConcurrencyManager, Leads } from "../txn/concurrency.ts";
-import { kvrpcpb } from "../wire/index.ts";
 import { RawKv } from "./raw-kv.ts";
 
 interface Stored {

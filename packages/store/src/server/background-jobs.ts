@@ -1,6 +1,6 @@
 /** Background jobs of a store: garbage collection, expiry, and checks of its data and disk. */
 import { isAbort, type TaskGroup, type World } from "@skein/base";
-import type { PdClient } from "@skein/placement/client";
+import type { PdClient } from "@skein/kvproto/client";
 import { findDamage, isOfStoreItself } from "../engine/check-files.ts";
 import { storeErrors } from "../errors.ts";
 import type { RaftStore } from "../raftstore/raft-store.ts";

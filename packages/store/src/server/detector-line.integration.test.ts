@@ -1,12 +1,12 @@
 /** Two stores find a deadlock whose locks are on both, by the one that leads the first region. */
 import { nodeWorld } from "@skein/base";
-import type { PdClient } from "@skein/placement/client";
+import { tikvpb } from "@skein/kvproto";
+import type { PdClient } from "@skein/kvproto/client";
+import { encodeKey } from "@skein/kvproto/keys";
 import { createRpcClient } from "@skein/rpc";
 import { expect, test } from "vitest";
 import { createMemoryRegions, type MemoryTikv, startMemoryTikv } from "../testing/index.ts";
-import { encodeKey } from "../txn/core/keys.ts";
 import { LeaderDetector } from "../txn/deadlock.ts";
-import { tikvpb } from "../wire/index.ts";
 import { connectDetector } from "./detector-line.ts";
 
 const world = nodeWorld();

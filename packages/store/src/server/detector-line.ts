@@ -1,10 +1,10 @@
 /** The connection on which a store reports lock waits to the leader of the first region. */
 import type { TlsFiles, World } from "@skein/base";
-import type { PdClient } from "@skein/placement/client";
+import { deadlock } from "@skein/kvproto";
+import type { PdClient } from "@skein/kvproto/client";
 import { createRpcClient } from "@skein/rpc";
 import type { Deadlock, WaitEdge } from "../txn/core/wait-graph.ts";
 import type { DetectorLine } from "../txn/deadlock.ts";
-import { deadlock } from "../wire/index.ts";
 
 export interface DetectorLineOptions {
   readonly pd: PdClient;

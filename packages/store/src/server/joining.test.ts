@@ -1,4 +1,4 @@
-import { pdClientErrors } from "@skein/placement/client";
+import { pdClientErrors } from "@skein/kvproto/client";
 import { Simulation } from "@skein/sim";
 import { expect, test } from "vitest";
 import { raftstoreErrors } from "../raftstore/errors.ts";

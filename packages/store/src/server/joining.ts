@@ -15,8 +15,8 @@
  * checking that it still owns its id.
  */
 import type { World } from "@skein/base";
-import type { StoreMeta } from "@skein/placement";
-import { type PdClient, pdClientErrors } from "@skein/placement/client";
+import type { StoreMeta } from "@skein/kvproto";
+import { type PdClient, pdClientErrors } from "@skein/kvproto/client";
 import { raftstoreErrors } from "../raftstore/errors.ts";
 import type { PdLink } from "../raftstore/pd-link.ts";
 

@@ -1,7 +1,7 @@
 /** A store's registration with the placement driver, and its claim to its store id. */
 import type { TlsFiles, World } from "@skein/base";
-import type { StoreMeta } from "@skein/placement";
-import type { PdClient } from "@skein/placement/client";
+import type { StoreMeta } from "@skein/kvproto";
+import type { PdClient } from "@skein/kvproto/client";
 import type { Engine } from "../engine/engine.ts";
 import { FolderAge } from "../raftstore/inputs/folder-age.ts";
 import { identIn } from "../raftstore/inputs/founding.ts";

@@ -1,5 +1,5 @@
 /** The parts of a running store that its background jobs, metrics and status pages work with. */
-import type { PdClient } from "@skein/placement/client";
+import type { PdClient } from "@skein/kvproto/client";
 import type { RaftStore } from "../raftstore/raft-store.ts";
 import type { RawKv } from "../raw/raw-kv.ts";
 import type { ConcurrencyManager } from "../txn/concurrency.ts";

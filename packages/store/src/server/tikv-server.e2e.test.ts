@@ -7,12 +7,12 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { connect as connectTls } from "node:tls";
 import { freePorts, nodeWorld, type TlsFiles } from "@skein/base";
-import { createPdClient } from "@skein/placement/client";
+import { tikvpb } from "@skein/kvproto";
+import { createPdClient } from "@skein/kvproto/client";
 import { createRpcClient } from "@skein/rpc";
 import { listeningPorts } from "@skein/servers";
 import { afterAll, beforeAll, describe, expect, test } from "vitest";
 import { peerPrefix } from "../raftstore/transport/tcp-transport.ts";
-import { tikvpb } from "../wire/index.ts";
 
 const world = nodeWorld();
 const bin = new URL("../../../../bin/", import.meta.url).pathname;

@@ -9,7 +9,7 @@
  * Started from below, stopped from above; before it stops it hands its leaders over.
  */
 import { TaskGroup, type World } from "@skein/base";
-import { createPdClient, type PdClient } from "@skein/placement/client";
+import { createPdClient, type PdClient } from "@skein/kvproto/client";
 import { createServer, outgoingTls, type ServerTls } from "@skein/rpc";
 import { cachedScans } from "../pushdown/cached-scans.ts";
 import { ScanThread } from "../pushdown/scan-thread.ts";

@@ -1,7 +1,7 @@
+import type { tikvpb } from "@skein/kvproto";
 import { AnswerRoom, ByteBudget, type StreamCall } from "@skein/rpc";
 import { Simulation } from "@skein/sim";
 import { expect, test } from "vitest";
-import type { tikvpb } from "../wire/index.ts";
 import { defaultBatchLimits, serveBatchCommands } from "./batch-commands.ts";
 import type { Command } from "./commands.ts";
 

@@ -7,6 +7,7 @@
  * against the process's receive budget until they are answered, which bounds the memory of commands waiting for latches or a leader.
  */
 import type { World } from "@skein/base";
+import type { tikvpb } from "@skein/kvproto";
 import {
   type AnswerRoom,
   answerRoom,
@@ -16,7 +17,6 @@ import {
   type StreamListener,
   smallAnswerBytes,
 } from "@skein/rpc";
-import type { tikvpb } from "../wire/index.ts";
 import type { Command } from "./commands.ts";
 
 export interface BatchLimits {

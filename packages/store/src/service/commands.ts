@@ -3,15 +3,15 @@
  * command throws becomes an answer of its own type: an answer of another type would crash standard TiKV clients.
  */
 import { type Clock, isAbort, isCodedError, type Logger } from "@skein/base";
-
+import type { kvrpcpb, tikvpb } from "@skein/kvproto";
+import { encodeKey } from "@skein/kvproto/keys";
 import { scanCommand } from "../pushdown/scan-command.ts";
 import type { ScanRunner } from "../pushdown/scan-job.ts";
 import type { RawKv } from "../raw/raw-kv.ts";
 import { type RegionContext, type RegionDescription, RegionError, type RegionKv } from "../region-kv.ts";
-import { encodeKey, sameBytes } from "../txn/core/keys.ts";
+import { sameBytes } from "../txn/core/keys.ts";
 import { checkInRegion } from "../txn/scheduler.ts";
 import type { Transactions } from "../txn/transactions.ts";
-import type { kvrpcpb, tikvpb } from "../wire/index.ts";
 import { contextOf, regionErrorOf, regionOut } from "./region-errors.ts";
 
 export interface CommandServices {

@@ -3,10 +3,10 @@ import { once } from "node:events";
 import { type ClientHttp2Session, type ClientHttp2Stream, connect as connectHttp2 } from "node:http2";
 import { connect, type Socket } from "node:net";
 import { nodeWorld, seededRandom } from "@skein/base";
+import { kvrpcpb, tikvpb } from "@skein/kvproto";
 import { createRpcClient } from "@skein/rpc";
 import { describe, expect, test } from "vitest";
 import { type MemoryTikv, startMemoryTikv } from "../testing/index.ts";
-import { kvrpcpb, tikvpb } from "../wire/index.ts";
 
 const world = nodeWorld();
 const { methods } = tikvpb.tikv;

@@ -1,11 +1,10 @@
 /** Converts request contexts and region errors between the protocol's types and ours. */
 
 import { assertNever } from "@skein/base";
-import { metapb, regionMessage } from "@skein/placement/wire";
+import { type errorpb, type kvrpcpb, metapb, regionMessage } from "@skein/kvproto";
 import type { Input } from "@skein/rpc";
 import type { RegionDescription, RegionError } from "../region-kv.ts";
 import type { CommandContext } from "../txn/scheduler.ts";
-import type { errorpb, kvrpcpb } from "../wire/index.ts";
 
 /** `nowMs` is of the monotonic clock. */
 export function contextOf(

@@ -1,9 +1,9 @@
 import { nodeWorld } from "@skein/base";
+import { kvrpcpb, tikvpb } from "@skein/kvproto";
+import { encodeKey } from "@skein/kvproto/keys";
 import { createRpcClient } from "@skein/rpc";
 import { describe, expect, test } from "vitest";
 import { startMemoryTikv } from "../testing/index.ts";
-import { encodeKey } from "../txn/core/keys.ts";
-import { kvrpcpb, tikvpb } from "../wire/index.ts";
 import { health } from "./health.ts";
 import { importSst } from "./import-refusal.ts";
 

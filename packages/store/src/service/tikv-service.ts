@@ -1,9 +1,9 @@
 /** The services of a store's port: `tikvpb.Tikv`, `deadlock.Deadlock`, health. */
 import { copyBytes, type World } from "@skein/base";
+import { coprocessor, deadlock, tikvpb } from "@skein/kvproto";
 import { type Handlers, type Implementation, implement } from "@skein/rpc";
 import { type Deadlock, entryOf, type WaitEdge } from "../txn/core/wait-graph.ts";
 import type { LeaderDetector } from "../txn/deadlock.ts";
-import { coprocessor, deadlock, tikvpb } from "../wire/index.ts";
 import { type BatchLimits, defaultBatchLimits, serveBatchCommands } from "./batch-commands.ts";
 import { type CommandServices, createCommands } from "./commands.ts";
 import { serveHealth } from "./health.ts";

@@ -1,5 +1,6 @@
 /** A store's whole service over regions in memory, for tests of clients: on a port, or called from the same process. */
 import type { World } from "@skein/base";
+import { tikvpb } from "@skein/kvproto";
 import { createServer, type Input, type RpcServer } from "@skein/rpc";
 import { RawKv } from "../raw/raw-kv.ts";
 import { createCommands } from "../service/commands.ts";
@@ -7,7 +8,6 @@ import { limitLargeReads } from "../service/large-reads.ts";
 import { createTikvServices, type TikvServiceOptions } from "../service/tikv-service.ts";
 import { LeaderDetector } from "../txn/deadlock.ts";
 import { Transactions } from "../txn/transactions.ts";
-import { tikvpb } from "../wire/index.ts";
 import { createMemoryRegions, type MemoryRegions } from "./memory-region-kv.ts";
 
 export interface MemoryTikvOptions {

@@ -1,6 +1,6 @@
 import { nodeWorld } from "@skein/base";
-import { createPdClient } from "@skein/placement/client";
-import { startMemoryPd } from "@skein/placement/testing";
+import { createPdClient } from "@skein/kvproto/client";
+import { startMemoryPd } from "@skein/kvproto/testing";
 import { describe } from "vitest";
 import { createPdLink } from "../raftstore/pd-link.ts";
 import { PdModel } from "../raftstore/testing/pd-model.ts";

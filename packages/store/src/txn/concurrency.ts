@@ -8,10 +8,11 @@
  * left behind in 3. So nobody reads at a timestamp twice and sees two states.
  */
 import { compareBytes, isInRange, keyText, TransientMap } from "@skein/base";
+import { decodeKey } from "@skein/kvproto/keys";
 import type { KeyRange } from "../engine/engine.ts";
 import type { RegionDescription } from "../region-kv.ts";
 import { type KeyError, lockInfoOf } from "./core/key-state.ts";
-import { decodeKey, maxTs } from "./core/keys.ts";
+import { maxTs } from "./core/keys.ts";
 import type { MemoryLock } from "./core/prewrite.ts";
 import { blockedBy, lockForReader, type ReadOptions } from "./core/read.ts";
 import type { LedTerm } from "./recent-writes.ts";

@@ -2,13 +2,15 @@
  * Whole transactions over several stores and regions, step by step in an order that a seed chooses: leaders move, regions split,
  * answers are lost, clients go away in the middle of a commit.
  */
+
+import { encodeKey } from "@skein/kvproto/keys";
 import { checkSnapshotIsolation, findLongFork, type RecordedTransaction, Simulation, seeds } from "@skein/sim";
 import { describe, expect, test } from "vitest";
 import type { EngineWrite } from "../engine/engine.ts";
 import { createMemoryRegions } from "../testing/memory-region-kv.ts";
 import { ConcurrencyManager } from "./concurrency.ts";
 import type { NotedWrite, Version } from "./core/key-state.ts";
-import { encodeKey, versionKey } from "./core/keys.ts";
+import { versionKey } from "./core/keys.ts";
 import { encodeWrite } from "./core/records.ts";
 import { LeaderDetector } from "./deadlock.ts";
 import { type LedTerm, RecentWrites } from "./recent-writes.ts";

@@ -1,9 +1,9 @@
 /** Commands on keys of one region: their locks and versions are loaded, and what is decided on them is written in the same term. */
 import { compareBytes, keyText } from "@skein/base";
+import { encodeKey } from "@skein/kvproto/keys";
 import type { Input } from "@skein/rpc";
 import type { RegionContext, RegionKv } from "../region-kv.ts";
 import type { KeyState } from "./core/key-state.ts";
-import { encodeKey } from "./core/keys.ts";
 import type { Lock } from "./core/records.ts";
 import { lockOf } from "./reader.ts";
 import type { RecentWrites } from "./recent-writes.ts";

@@ -1,7 +1,7 @@
+import { kvrpcpb } from "@skein/kvproto";
 import { Simulation } from "@skein/sim";
 import { describe, expect, test } from "vitest";
 import { createMemoryRegions } from "../testing/memory-region-kv.ts";
-import { kvrpcpb } from "../wire/index.ts";
 import { WaitGraph } from "./core/wait-graph.ts";
 import { LeaderDetector } from "./deadlock.ts";
 import { Latches } from "./latches.ts";

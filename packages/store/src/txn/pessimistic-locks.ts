@@ -1,6 +1,7 @@
 /** Acquires pessimistic locks, and waits for those of other transactions. */
+
+import type { kvrpcpb } from "@skein/kvproto";
 import type { RegionContext } from "../region-kv.ts";
-import type { kvrpcpb } from "../wire/index.ts";
 import type { ConcurrencyManager } from "./concurrency.ts";
 import { abort, type KeyError, type KeyState, newestChange } from "./core/key-state.ts";
 import { lockKey, unlockKey } from "./core/pessimistic.ts";

@@ -17,12 +17,13 @@ import {
   type Timer,
   TransientMap,
 } from "@skein/base";
+import type { kvrpcpb } from "@skein/kvproto";
+import { decodeKey, encodeKey } from "@skein/kvproto/keys";
 import type { EngineReader, KeyRange } from "../engine/engine.ts";
 import { type RegionContext, type RegionDescription, RegionError, type RegionKv, type RegionSnapshot } from "../region-kv.ts";
-import type { kvrpcpb } from "../wire/index.ts";
 import type { ConcurrencyManager } from "./concurrency.ts";
 import { abort, type KeyError, type KeyState, lockedError } from "./core/key-state.ts";
-import { decodeKey, encodeKey, isVersionKey, keyOfVersion, maxTs, timestampOf } from "./core/keys.ts";
+import { isVersionKey, keyOfVersion, maxTs, timestampOf } from "./core/keys.ts";
 import { newerError } from "./core/read.ts";
 import { decodeWrite } from "./core/records.ts";
 import { type Answer, type KeyCommands, keysOf } from "./key-commands.ts";

@@ -1,8 +1,8 @@
 /** Ranges of keys as requests name them, in the engine's form and inside of a region. */
 import { compareBytes } from "@skein/base";
+import { encodeKey, userKeyFrom } from "@skein/kvproto/keys";
 import type { EngineReader, KeyRange, Pair } from "../engine/engine.ts";
 import type { RegionContext, RegionKv, RegionWrite } from "../region-kv.ts";
-import { encodeKey, userKeyFrom } from "./core/keys.ts";
 import { after } from "./reader.ts";
 
 /** Keys that one step of a range's removal takes. */

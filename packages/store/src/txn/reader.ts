@@ -4,12 +4,13 @@
  */
 
 import { compareBytes } from "@skein/base";
+import type { kvrpcpb } from "@skein/kvproto";
+import { decodeKey, encodeKey } from "@skein/kvproto/keys";
 import type { Input } from "@skein/rpc";
 import type { EngineReader, Pair } from "../engine/engine.ts";
 import { storeErrors } from "../errors.ts";
-import type { kvrpcpb } from "../wire/index.ts";
 import { isFenced, type KeyError, type KeyState, type Version } from "./core/key-state.ts";
-import { behind, decodeKey, encodeKey, maxTs, sameBytes, timestampOf, versionKey } from "./core/keys.ts";
+import { behind, maxTs, sameBytes, timestampOf, versionKey } from "./core/keys.ts";
 import { blockedBy, lockForReader, newerError, type ReadOptions } from "./core/read.ts";
 import { decodeLock, decodeWrite, type Lock } from "./core/records.ts";
 

@@ -1,12 +1,13 @@
 /** Checks reads of random histories against a model that sees all versions, with locks of every kind and concurrent garbage collection. */
 import { type Random, seededRandom } from "@skein/base";
+import { kvrpcpb } from "@skein/kvproto";
+import { encodeKey } from "@skein/kvproto/keys";
 import { Simulation, seeds } from "@skein/sim";
 import { expect, test } from "vitest";
 import type { EngineWrite } from "../engine/engine.ts";
 import { createMemoryRegions } from "../testing/memory-region-kv.ts";
-import { kvrpcpb } from "../wire/index.ts";
 import type { KeyError } from "./core/key-state.ts";
-import { encodeKey, versionKey } from "./core/keys.ts";
+import { versionKey } from "./core/keys.ts";
 import { encodeLock, encodeWrite, type LockKind, type Write } from "./core/records.ts";
 import { LeaderDetector } from "./deadlock.ts";
 import { Transactions } from "./transactions.ts";

@@ -1,12 +1,13 @@
 /** Non-transactional deletes: key ranges and obsolete versions. */
 import { compareBytes, copyBytes } from "@skein/base";
+import type { kvrpcpb } from "@skein/kvproto";
+import { decodeKey } from "@skein/kvproto/keys";
 import type { KeyRange, Pair } from "../engine/engine.ts";
 import { type RegionContext, RegionError, type RegionKv } from "../region-kv.ts";
-import type { kvrpcpb } from "../wire/index.ts";
 import type { Leads } from "./concurrency.ts";
 import { garbageWalk, stepGarbage } from "./core/gc.ts";
 import { abort } from "./core/key-state.ts";
-import { behind, decodeKey, isEncodedKey, isVersionKey, keyOfVersion, sameBytes, timestampOf, versionKey } from "./core/keys.ts";
+import { behind, isEncodedKey, isVersionKey, keyOfVersion, sameBytes, timestampOf, versionKey } from "./core/keys.ts";
 import { decodeLock, decodeWrite, hasLongValue, type Lock, type Write } from "./core/records.ts";
 import { collectKey, type GarbagePlace } from "./garbage.ts";
 import { type Answer, type KeyCommands, keysOf } from "./key-commands.ts";

@@ -1,11 +1,11 @@
 /** Transactional reads on followers precede later commits, just as reads on the leader do. */
 import { assert } from "@skein/base";
+import { kvrpcpb } from "@skein/kvproto";
 import { expect, test } from "vitest";
 import type { Region } from "../raftstore/core/region.ts";
 import type { RaftStore } from "../raftstore/raft-store.ts";
 import { StoreCluster } from "../raftstore/testing/cluster.ts";
 import type { RegionContext } from "../region-kv.ts";
-import { kvrpcpb } from "../wire/index.ts";
 import { LeaderDetector } from "./deadlock.ts";
 import { Transactions } from "./transactions.ts";
 

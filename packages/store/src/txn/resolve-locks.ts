@@ -1,6 +1,7 @@
 /** `ResolveLock`: commits or rolls back the locks of transactions whose outcome the caller knows. */
+
+import type { kvrpcpb } from "@skein/kvproto";
 import type { RegionContext } from "../region-kv.ts";
-import type { kvrpcpb } from "../wire/index.ts";
 import type { KeyState } from "./core/key-state.ts";
 import { maxTs } from "./core/keys.ts";
 import { commitKey, rollBackKey, rollbackError } from "./core/settle.ts";

@@ -1,8 +1,9 @@
 /** Scans of a snapshot: they walk the versions and the locks of a range side by side. */
 import { compareBytes, copyBytes } from "@skein/base";
+import { decodeKey } from "@skein/kvproto/keys";
 import type { EngineReader, KeyRange, Pair } from "../engine/engine.ts";
 import { isFenced, type KeyError, type LockInfo, lockInfoOf, type Version } from "./core/key-state.ts";
-import { behind, decodeKey, isEncodedKey, isSameKey, isVersionKey, keyOfVersion, timestampOf, versionKey } from "./core/keys.ts";
+import { behind, isEncodedKey, isSameKey, isVersionKey, keyOfVersion, timestampOf, versionKey } from "./core/keys.ts";
 import { blockedBy, lockForReader, newerError, type ReadOptions } from "./core/read.ts";
 import { decodeLock, decodeWrite, type Lock } from "./core/records.ts";
 import { type KvPair, newestTs, valueOf } from "./reader.ts";

@@ -1,9 +1,10 @@
 import { nodeWorld } from "@skein/base";
+import { kvrpcpb } from "@skein/kvproto";
+import { decodeKey, encodeKey } from "@skein/kvproto/keys";
 import { runScenario, type ScenarioStep, scenarioFiles, updateScenarios } from "@skein/sim";
 import { describe, expect, test } from "vitest";
 import { createMemoryRegions } from "../testing/memory-region-kv.ts";
-import { kvrpcpb } from "../wire/index.ts";
-import { decodeKey, encodeKey, keyOfVersion, maxTs, timestampOf } from "./core/keys.ts";
+import { keyOfVersion, maxTs, timestampOf } from "./core/keys.ts";
 import { decodeLock, decodeWrite } from "./core/records.ts";
 import { LeaderDetector } from "./deadlock.ts";
 import { Transactions } from "./transactions.ts";

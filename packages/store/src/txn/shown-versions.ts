@@ -1,10 +1,10 @@
 /** Everything stored for a key, for diagnostics. */
 
 import { keyText } from "@skein/base";
+import type { kvrpcpb } from "@skein/kvproto";
+import { encodeKey } from "@skein/kvproto/keys";
 import type { RegionContext, RegionKv } from "../region-kv.ts";
-import type { kvrpcpb } from "../wire/index.ts";
 import type { KeyState } from "./core/key-state.ts";
-import { encodeKey } from "./core/keys.ts";
 import { hasLongValue } from "./core/records.ts";
 import type { Answer } from "./key-commands.ts";
 import { loadAllVersions, lockOf, valueOf } from "./reader.ts";

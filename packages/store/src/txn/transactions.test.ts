@@ -1,10 +1,12 @@
 /** Cases beyond scenario files: several regions, ranges larger than a step, raw keys beside transactions, new leaders. */
+
+import { kvrpcpb } from "@skein/kvproto";
+import { encodeKey } from "@skein/kvproto/keys";
 import { Simulation } from "@skein/sim";
 import { describe, expect, test } from "vitest";
 import type { RegionWrite } from "../region-kv.ts";
 import { createMemoryRegions } from "../testing/memory-region-kv.ts";
-import { kvrpcpb } from "../wire/index.ts";
-import { behind, encodeKey, versionKey } from "./core/keys.ts";
+import { behind, versionKey } from "./core/keys.ts";
 import { encodeWrite, type Write } from "./core/records.ts";
 import { LeaderDetector } from "./deadlock.ts";
 import { Transactions, type TransactionsOptions } from "./transactions.ts";

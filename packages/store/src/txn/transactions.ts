@@ -1,12 +1,12 @@
 /** The transactional requests of `tikvpb.Tikv`, whose region errors are thrown as `RegionError`. */
 import { type Clock, compareBytes } from "@skein/base";
+import type { kvrpcpb } from "@skein/kvproto";
+import { encodeKey } from "@skein/kvproto/keys";
 import type { Input } from "@skein/rpc";
 import type { KeyRange } from "../engine/engine.ts";
 import { type RegionContext, type RegionDescription, RegionError, type RegionKv, type RegionSnapshot } from "../region-kv.ts";
-import type { kvrpcpb } from "../wire/index.ts";
 import { ConcurrencyManager, Leads } from "./concurrency.ts";
 import { abort, type KeyError, type KeyState, lockInfoOf, outcomeOf } from "./core/key-state.ts";
-import { encodeKey } from "./core/keys.ts";
 import { needsVersions, prewrite } from "./core/prewrite.ts";
 import type { ReadOptions } from "./core/read.ts";
 import { checkSecondary, checkStatus, commitKey, heartBeat, rollBackKey, rollbackError } from "./core/settle.ts";

@@ -59,7 +59,7 @@ const commentLines = /^\s*(?:\/\/.*|\/\*.*\*\/|\* .*)$/gm;
 const typeImports = /^(?:import|export) type \{[^}]*\} from "[^"]*"/gm;
 const importedNames = /^(?:import|export) \{[^}]*\} from /gm;
 
-/** `@skein/store/wire` → `packages/store/src/wire/index.ts` */
+/** `@skein/kvproto/client` → `packages/kvproto/src/client/index.ts` */
 function packageEntries(sources: Sources): Map<string, string> {
   const entries = new Map<string, string>();
   for (const [path, text] of sources) {

@@ -1,7 +1,8 @@
 /** When each store last reported, and what. Times are of the monotonic clock. */
+
+import type { dr } from "@skein/kvproto";
 import type { StoreId, StoreView } from "../../core/model.ts";
 import type { DynamicConfig, ReplicationModeConfig } from "../../server/config/core/items.ts";
-import type { Report, StoreLag } from "../../wire/dr.ts";
 import { centreOf, type StoreFacts } from "./facts.ts";
 
 interface Contact {
@@ -10,7 +11,7 @@ interface Contact {
   isHeard: boolean;
   stateId: number;
   stalledMs: number;
-  lag: StoreLag | null;
+  lag: dr.StoreLag | null;
 }
 
 /** A shorter timeout would mistake the gap between two reports for a failure. */
@@ -29,7 +30,7 @@ export class Contacts {
     this.#contact(id, lastHeardMs);
   }
 
-  heard(id: StoreId, nowMs: number, report?: Report): void {
+  heard(id: StoreId, nowMs: number, report?: dr.Report): void {
     const contact = this.#contact(id, nowMs);
     contact.atMs = nowMs;
     contact.isHeard = true;
@@ -38,7 +39,7 @@ export class Contacts {
     contact.lag = report?.lag ?? contact.lag;
   }
 
-  lagOf(id: StoreId): StoreLag | null {
+  lagOf(id: StoreId): dr.StoreLag | null {
     return this.#contacts.get(id)?.lag ?? null;
   }
 

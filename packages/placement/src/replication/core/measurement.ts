@@ -1,6 +1,7 @@
 /** What the DR centre lacks. Leaders measure it, so the figures must outlive them: they matter most when the primary is gone. */
+
+import { dr } from "@skein/kvproto";
 import type { RegionId, StoreId } from "../../core/model.ts";
-import { type Lag, type StoreLag, sumOfLags } from "../../wire/dr.ts";
 import { type DrState, isLossless } from "./state.ts";
 import { countText } from "./words.ts";
 
@@ -31,9 +32,9 @@ export interface Measurement {
 
 const regionsKeptMax = 1000;
 
-export function measure({ phase, drStores }: DrState, reported: readonly StoreLag[], regionCount: number): Measurement {
+export function measure({ phase, drStores }: DrState, reported: readonly dr.StoreLag[], regionCount: number): Measurement {
   const lags = isLossless(phase) ? [] : reported;
-  const sum = shortfall(sumOfLags(lags.flatMap((lag) => lag.total ?? [])));
+  const sum = shortfall(dr.sumOfLags(lags.flatMap((lag) => lag.total ?? [])));
   // A new leader may not know any region yet, but there is at least one.
   const unmeasured = isLossless(phase) ? 0 : Math.max(0, Math.max(1, regionCount) - measuredRegions(lags));
   const behind = lags.flatMap(({ regions }) => regions).sort((a, b) => b.bytes - a.bytes);
@@ -49,7 +50,7 @@ export function measure({ phase, drStores }: DrState, reported: readonly StoreLa
   };
 }
 
-export function measuredRegions(lags: readonly StoreLag[]): number {
+export function measuredRegions(lags: readonly dr.StoreLag[]): number {
   return lags.reduce((count, lag) => count + lag.regions_measured, 0);
 }
 
@@ -76,7 +77,7 @@ export function recoveryPointText(point: RecoveryPoint): string {
 
 export const atLeast = ({ partial }: Shortfall) => (partial ? "at least " : "");
 
-function shortfall({ entries, bytes, age_ms, is_partial }: Lag): Shortfall {
+function shortfall({ entries, bytes, age_ms, is_partial }: dr.Lag): Shortfall {
   return { entries, bytes, seconds: seconds(age_ms), partial: is_partial };
 }
 

@@ -1,6 +1,7 @@
 /** The durable state of DR Auto-Sync, and its JSON form. */
+
+import type { dr } from "@skein/kvproto";
 import type { StoreId } from "../../core/model.ts";
-import type { Phase } from "../../wire/dr.ts";
 
 /** The label that separates the centres, and its value in each. */
 export interface Centres {
@@ -10,7 +11,7 @@ export interface Centres {
 }
 
 export interface DrState {
-  readonly phase: Phase;
+  readonly phase: dr.Phase;
   /** Every change gets a new, greater id. */
   readonly id: number;
   readonly centres: Centres;
@@ -42,12 +43,12 @@ export const majorityState: DrState = {
 
 export type StateName = "majority" | "sync" | "async_wait" | "async" | "sync_recover";
 
-export function stateName(phase: Phase): StateName {
+export function stateName(phase: dr.Phase): StateName {
   return phase === "catch_up" || phase === "enforce" || phase === "verify" ? "sync_recover" : phase;
 }
 
 /** Every acknowledged write is in both centres. */
-export function isLossless(phase: Phase): boolean {
+export function isLossless(phase: dr.Phase): boolean {
   return phase === "sync" || phase === "async_wait";
 }
 

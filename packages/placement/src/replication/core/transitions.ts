@@ -13,8 +13,9 @@
  *
  * In `async_wait` stores stop replicating to the DR centre before any of them commits without it, which keeps its copy consistent.
  */
+
+import { dr } from "@skein/kvproto";
 import type { StoreId } from "../../core/model.ts";
-import { orderLeaseMs } from "../../wire/dr.ts";
 import {
   canCommitInBoth,
   canSync,
@@ -119,7 +120,7 @@ function fromAsyncWait(state: DrState, facts: Facts): Change {
   const available = availableStores(state, facts);
   if (!isSame(available, state.available)) return { available };
   // A paused store must know it, or its lease must be over even if its clock is slow.
-  const mustFollow: StoreFilter = ({ id, silentMs }) => available.includes(id) || silentMs < 1.5 * orderLeaseMs;
+  const mustFollow: StoreFilter = ({ id, silentMs }) => available.includes(id) || silentMs < 1.5 * dr.orderLeaseMs;
   const isReady = hasMajority(facts, isUp) && allFollow(state, facts, mustFollow);
   return isReady && !canCommitInBoth(facts, isNotDown) ? degrade("async", state, facts) : null;
 }

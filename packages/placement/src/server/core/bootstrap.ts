@@ -1,8 +1,8 @@
 /** Validates a bootstrap request: one store, and one region on it that covers all keys. */
-import type { Region, Store } from "../../wire/metapb.ts";
+import type { metapb } from "@skein/kvproto";
 
 /** Null if the request is valid, otherwise the problem in upstream PD's wording. */
-export function bootstrapProblem(store: Store | null, region: Region | null): string | null {
+export function bootstrapProblem(store: metapb.Store | null, region: metapb.Region | null): string | null {
   if (store === null) return "missing store meta";
   if (store.id === 0) return "invalid zero store id";
   if (region === null) return "missing region meta";

@@ -1,6 +1,7 @@
 /** Common handling of all calls: forwarding to the leader, the cluster check, and errors as headers. */
 import type { World } from "@skein/base";
 import { isCodedError, type TlsFiles } from "@skein/base";
+import type { pdpb } from "@skein/kvproto";
 import {
   type CallContext,
   createRpcClient,
@@ -14,7 +15,6 @@ import {
   type UnaryMethod,
 } from "@skein/rpc";
 import { pdErrors } from "../../errors.ts";
-import type * as pdpb from "../../wire/pdpb.ts";
 import type { Pd } from "../pd.ts";
 import { HeaderRefusal } from "../services.ts";
 

@@ -1,5 +1,5 @@
 /** Members, bootstrap, ids and cluster-wide settings. */
-import * as pdpb from "../../wire/pdpb.ts";
+import { pdpb } from "@skein/kvproto";
 import type { Members } from "../members.ts";
 import type { Pd } from "../pd.ts";
 import { HeaderRefusal } from "../services.ts";

@@ -1,7 +1,8 @@
 /** Regions: heartbeats from their leaders, and lookups by clients. */
+
+import { pdpb } from "@skein/kvproto";
 import type { Input, StreamCall, StreamListener } from "@skein/rpc";
 import type { RegionView } from "../../core/model.ts";
-import * as pdpb from "../../wire/pdpb.ts";
 import { heartbeatOf, regionAnswer } from "../convert.ts";
 import type { Pd } from "../pd.ts";
 import { HeaderRefusal } from "../services.ts";

@@ -1,6 +1,6 @@
+import { regionMessage } from "@skein/kvproto";
+import { createPdClient } from "@skein/kvproto/client";
 import { expect, test } from "vitest";
-import { createPdClient } from "../../client/index.ts";
-import { regionMessage } from "../../wire/index.ts";
 import { startTestPd, testRegion, testStore } from "../testing/pd-harness.ts";
 
 test("a region can split again while only the other half of its last split has reported", async () => {

@@ -1,7 +1,8 @@
 /** Splitting and scattering regions, and the operators that do it. */
+
+import { pdpb } from "@skein/kvproto";
 import { RpcError } from "@skein/rpc";
 import { detailOf, pdErrors } from "../../errors.ts";
-import * as pdpb from "../../wire/pdpb.ts";
 import type { Pd } from "../pd.ts";
 import { HeaderRefusal } from "../services.ts";
 import type { Calls, PdHandlers } from "./calls.ts";

@@ -1,7 +1,7 @@
 /** Stores: registration, lookup and heartbeats. */
+
+import { nodeStateNames, pdpb, storeMessage } from "@skein/kvproto";
 import { RpcError } from "@skein/rpc";
-import { nodeStateNames, storeMessage } from "../../wire/convert.ts";
-import * as pdpb from "../../wire/pdpb.ts";
 import { statsMessage } from "../convert.ts";
 import type { Pd } from "../pd.ts";
 import { HeaderRefusal } from "../services.ts";

@@ -1,8 +1,8 @@
 /** Timestamps, and the safe points of garbage collection. */
 import type { World } from "@skein/base";
+import { pdpb } from "@skein/kvproto";
 import { RpcError } from "@skein/rpc";
 import { pdErrors } from "../../errors.ts";
-import * as pdpb from "../../wire/pdpb.ts";
 import { forever, gcWorker } from "../gc-states.ts";
 import type { Pd } from "../pd.ts";
 import { startTsoStream } from "../tso-stream.ts";

@@ -1,7 +1,7 @@
 /** The SQL servers coordinate through the etcd API on PD's client port. */
 import { TaskGroup, unlessAborted, type World } from "@skein/base";
+import type { PdClient } from "@skein/kvproto/client";
 import { campaign, electionLeader, follow, type Metastore, openSession, type Session, textOf } from "@skein/metastore";
-import type { PdClient } from "@skein/placement/client";
 import type { Cluster, Ownership, ServerInfo } from "../cluster.ts";
 import type { Storage } from "../storage.ts";
 import { Subscriptions } from "../subscriptions.ts";

@@ -1,8 +1,8 @@
 /** The region store's own tables in information_schema. */
 import { hexOfKey, keyText } from "@skein/base";
 import { bigintType, encodeUtf8, stringType, tableIdOfKey, type Value } from "@skein/expression";
-import type { PdClient, RegionInfo } from "@skein/placement/client";
-import { decodeKey } from "@skein/store/wire";
+import type { PdClient, RegionInfo } from "@skein/kvproto/client";
+import { decodeKey } from "@skein/kvproto/keys";
 import type { EngineRows } from "../engine.ts";
 import { throwAsSqlError } from "./client-errors.ts";
 

@@ -1,5 +1,5 @@
 /** The writes that a replica has committed and the DR centre may lack. They are counted apart from the log, which may be compacted. */
-import type { dr } from "@skein/placement/wire";
+import type { dr } from "@skein/kvproto";
 
 /** Consecutive entries. */
 interface Span {

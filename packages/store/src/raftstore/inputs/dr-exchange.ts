@@ -1,6 +1,6 @@
 /** Fetches the orders of DR Auto-Sync from the placement driver and puts them into effect, before acknowledging them. */
 import { unlessAborted } from "@skein/base";
-import type { dr } from "@skein/placement/wire";
+import type { dr } from "@skein/kvproto";
 import type { PdLink } from "../pd-link.ts";
 import type { Centres } from "../state/centres.ts";
 import type { Replicas } from "../state/replicas.ts";

@@ -1,5 +1,5 @@
 /** Measures what the DR centre lacks, and how long commits have been waiting for it. */
-import { dr } from "@skein/placement/wire";
+import { dr } from "@skein/kvproto";
 import { committedIndex, type Entry } from "@skein/raft";
 import { Backlog } from "../core/backlog.ts";
 import { isAdministrative } from "../core/codec.ts";

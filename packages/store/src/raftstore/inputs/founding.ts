@@ -1,6 +1,6 @@
 /** Identifies the owner of an engine's data, and bootstraps the cluster from the first store. */
 import type { World } from "@skein/base";
-import { pdClientErrors } from "@skein/placement/client";
+import { pdClientErrors } from "@skein/kvproto/client";
 import type { Engine, EngineReader, EngineWrite } from "../../engine/engine.ts";
 import { applyStateKey, bootstrapKey, decodeRegionState, identKey, type RegionState, regionStateKey } from "../core/codec.ts";
 import { raftstoreErrors } from "../errors.ts";

@@ -1,8 +1,9 @@
 /** How large a region is, and where it would be split. */
 
 import { compareBytes, copyBytes } from "@skein/base";
+import { encodedLength, encodeKey, userKeyFrom } from "@skein/kvproto/keys";
 import type { EngineReader, Family } from "../../engine/engine.ts";
-import { encodedLength, encodeKey, isEncodedKey, isVersionKey, userKeyFrom } from "../../txn/core/keys.ts";
+import { isEncodedKey, isVersionKey } from "../../txn/core/keys.ts";
 import { after } from "../../txn/reader.ts";
 import { containsKey, type Region } from "../core/region.ts";
 

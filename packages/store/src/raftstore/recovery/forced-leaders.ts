@@ -1,5 +1,5 @@
 /** Replicas that lead without a quorum. They serve no client, and propose only what restores the quorum. */
-import type { pdpb } from "@skein/placement/wire";
+import type { pdpb } from "@skein/kvproto";
 import { nextDemotionStep } from "../core/demotion.ts";
 import { peerById } from "../core/region.ts";
 import type { Lifecycle } from "../data/lifecycle.ts";

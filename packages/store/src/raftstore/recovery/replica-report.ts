@@ -1,5 +1,5 @@
 /** The state of every replica on this store, from which the placement driver plans an unsafe recovery. */
-import type { pdpb } from "@skein/placement/wire";
+import type { pdpb } from "@skein/kvproto";
 import type { Input } from "@skein/rpc";
 import { decodeCommand, decodeRegionState, isAdministrative, regionStates } from "../core/codec.ts";
 import { regionToWire } from "../pd-link.ts";

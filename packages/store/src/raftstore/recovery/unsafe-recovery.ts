@@ -2,7 +2,7 @@
  * The store's part in an unsafe recovery: fetch a plan, carry it out, report, until the placement driver has none. There is one such
  * loop at a time, so a report reflects every plan before it, and forced leadership ends with the loop.
  */
-import type { pdpb } from "@skein/placement/wire";
+import type { pdpb } from "@skein/kvproto";
 import type { Input } from "@skein/rpc";
 import { peerOn, type Region } from "../core/region.ts";
 import type { Lifecycle } from "../data/lifecycle.ts";

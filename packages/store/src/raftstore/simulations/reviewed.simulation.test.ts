@@ -1,5 +1,5 @@
 /** Specific histories that random faults rarely produce. */
-import { pdClientErrors } from "@skein/placement/client";
+import { pdClientErrors } from "@skein/kvproto/client";
 import { expect, test } from "vitest";
 import { RegionError } from "../../region-kv.ts";
 import type { Envelope } from "../core/codec.ts";

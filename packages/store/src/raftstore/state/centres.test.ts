@@ -1,4 +1,4 @@
-import { dr } from "@skein/placement/wire";
+import { dr } from "@skein/kvproto";
 import { expect, test } from "vitest";
 import { Centres } from "./centres.ts";
 

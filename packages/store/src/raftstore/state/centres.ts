@@ -1,6 +1,6 @@
 /** The order of DR Auto-Sync that this store follows, and what it means for each replica (SPEC D1). */
 import type { Clock } from "@skein/base";
-import { dr } from "@skein/placement/wire";
+import { dr } from "@skein/kvproto";
 import { type CommitGroups, groupCommit, type Membership } from "@skein/raft";
 import { decodeCommand } from "../core/codec.ts";
 import { changePeers, membershipOf, peerById, type Region, sameEpoch } from "../core/region.ts";

@@ -3,12 +3,13 @@
  * or never; clients that put and get while regions split, merge and move and stores crash. What they saw is checked afterwards.
  */
 import { assert, compareBytes, type Random, type World } from "@skein/base";
+import { encodeKey } from "@skein/kvproto/keys";
 import { Simulation } from "@skein/sim";
 import { BufferedEngine } from "../../engine/buffered/buffered-engine.ts";
 import type { Engine } from "../../engine/engine.ts";
 import { MemoryPlatter } from "../../engine/memory-engine.ts";
 import { RegionError } from "../../region-kv.ts";
-import { encodeKey, versionKey } from "../../txn/core/keys.ts";
+import { versionKey } from "../../txn/core/keys.ts";
 import { type Region } from "../core/region.ts";
 import type { RaftStoreConfig } from "../layers.ts";
 import type { RaftStoreOptions } from "../options.ts";

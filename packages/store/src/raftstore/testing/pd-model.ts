@@ -1,6 +1,6 @@
 /** A placement driver for tests: ids, who lives where, and what the leaders said last. It orders nothing unless a test does. */
 import type { Random } from "@skein/base";
-import { dr } from "@skein/placement/wire";
+import { dr } from "@skein/kvproto";
 import { containsKey, overlaps, type PeerChange, type Region, type SplitPart } from "../core/region.ts";
 import type { PdLink, RegionAction, RegionReport, StoreReport } from "../pd-link.ts";
 

@@ -2,9 +2,10 @@
  * One key's lock and versions, loaded by the caller. An action updates them in place and records its writes, so that later actions of the
  * same command see the changes.
  */
+
+import type { kvrpcpb } from "@skein/kvproto";
 import type { Input } from "@skein/rpc";
 import type { RegionWrite } from "../../region-kv.ts";
-import type { kvrpcpb } from "../../wire/index.ts";
 import { versionKey } from "./keys.ts";
 import {
   encodeLock,

@@ -1,6 +1,7 @@
 import { compareBytes, seededRandom } from "@skein/base";
+import { decodeKey, encodeKey, userKeyFrom } from "@skein/kvproto/keys";
 import { expect, test } from "vitest";
-import { behind, decodeKey, encodeKey, isEncodedKey, userKeyFrom } from "./keys.ts";
+import { behind, isEncodedKey } from "./keys.ts";
 
 test("computing a key's successor does not modify it, even if it is an engine's Buffer", () => {
   const key = Buffer.from(encodeKey(Buffer.from("k")));

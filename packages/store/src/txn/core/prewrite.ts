@@ -6,7 +6,7 @@
  */
 
 import { hexOfKey } from "@skein/base";
-import type { kvrpcpb } from "../../wire/index.ts";
+import type { kvrpcpb } from "@skein/kvproto";
 import {
   abort,
   type Changes,

@@ -1,8 +1,8 @@
 /** The second phase: commit, rollback, and how other transactions look up or force an outcome. */
 
 import { hexOfKey } from "@skein/base";
+import type { kvrpcpb } from "@skein/kvproto";
 import type { Input } from "@skein/rpc";
-import type { kvrpcpb } from "../../wire/index.ts";
 import {
   abort,
   type Changes,

@@ -1,11 +1,11 @@
 /** A minimal transaction client for simulations. It calls stores directly, and hits routing errors like a real one. */
 import type { Clock, Random } from "@skein/base";
+import { kvrpcpb } from "@skein/kvproto";
+import { decodeKey, encodeKey } from "@skein/kvproto/keys";
 import type { RecordedTransaction } from "@skein/sim";
 import { type RegionContext, type RegionDescription, RegionError } from "../../region-kv.ts";
 import type { MemoryRegions } from "../../testing/memory-region-kv.ts";
-import { kvrpcpb } from "../../wire/index.ts";
 import type { KeyError, LockInfo } from "../core/key-state.ts";
-import { decodeKey, encodeKey } from "../core/keys.ts";
 import type { Transactions } from "../transactions.ts";
 
 export type CommitMode = "2pc" | "async" | "1pc";

@@ -1,7 +1,7 @@
 /** The stream on which leaders of regions report, and the placement driver answers with what to do; opened again when it breaks. */
 import type { World } from "@skein/base";
 import { type ClientStream, type Input, type RpcClient } from "@skein/rpc";
-import { pdpb } from "../wire/index.ts";
+import { pdpb } from "../index.ts";
 import type { Connections } from "./connections.ts";
 
 export interface RegionHeartbeatListener {

@@ -1,9 +1,8 @@
 import { nodeWorld } from "@skein/base";
+import { createPdClient, type PdClient } from "@skein/kvproto/client";
+import { type PdBench, pdContract, startMemoryPd } from "@skein/kvproto/testing";
 import { describe } from "vitest";
-import { startTestPd } from "../server/testing/pd-harness.ts";
-import { createPdClient, type PdClient } from "./pd-client.ts";
-import { type PdBench, pdContract } from "./testing/contract.ts";
-import { startMemoryPd } from "./testing/memory-pd.ts";
+import { startTestPd } from "./testing/pd-harness.ts";
 
 const world = nodeWorld();
 

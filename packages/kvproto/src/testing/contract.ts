@@ -1,10 +1,10 @@
 /** The contract between a placement driver and its client; run against the real and the in-memory one. */
 import type { Input } from "@skein/rpc";
 import { expect, test } from "vitest";
-import type { RegionMeta, StoreMeta } from "../../core/model.ts";
-import { type pdpb, peerMessage, regionMessage } from "../../wire/index.ts";
-import { pdClientErrors } from "../errors.ts";
-import type { PdClient } from "../pd-client.ts";
+import { pdClientErrors } from "../client/errors.ts";
+import type { PdClient } from "../client/pd-client.ts";
+import { type pdpb, peerMessage, regionMessage } from "../index.ts";
+import type { RegionMeta, StoreMeta } from "../model.ts";
 
 export interface PdBench extends AsyncDisposable {
   /** Another one each time. */

@@ -4,7 +4,7 @@
  */
 import type { World } from "@skein/base";
 import { type ClientStream, isRpcError, type RpcClient, RpcError } from "@skein/rpc";
-import { pdpb } from "../wire/index.ts";
+import { pdpb } from "../index.ts";
 import { type Connections, isMatterOfLeader } from "./connections.ts";
 import { pdClientErrors } from "./errors.ts";
 

@@ -1,8 +1,8 @@
 /** A placement driver for tests of its clients: several ports, one of which leads; state in memory; regions from the caller. */
 import type { World } from "@skein/base";
 import { createServer, type Input, implement, RpcError, type RpcServer, type StreamCall } from "@skein/rpc";
-import type { Peer, RegionMeta, StoreMeta } from "../../core/model.ts";
-import { type metapb, pdpb, peerMessage, regionMessage, regionOf, storeMessage, storeOf } from "../../wire/index.ts";
+import { type metapb, pdpb, peerMessage, regionMessage, regionOf, storeMessage, storeOf } from "../index.ts";
+import type { Peer, RegionMeta, StoreMeta } from "../model.ts";
 
 export interface MemoryPdRegion {
   readonly meta: RegionMeta;

@@ -1,7 +1,7 @@
 /** Between the model of stores and regions and the protocol's messages. */
 import type { Input } from "@skein/rpc";
-import type { NodeState, Peer, PeerRole, RegionMeta, StoreMeta, StoreState } from "../core/model.ts";
-import type * as metapb from "./metapb.ts";
+import type { NodeState, Peer, PeerRole, RegionMeta, StoreMeta, StoreState } from "./model.ts";
+import type * as metapb from "./wire/metapb.ts";
 
 const roles: Readonly<Record<PeerRole, metapb.PeerRole>> = {
   voter: "Voter",

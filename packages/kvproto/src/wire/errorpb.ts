@@ -1,7 +1,7 @@
 /** Why a region refused a request. */
 
-import { metapb } from "@skein/placement/wire";
 import { big, bool, bytes, embed, many, message, text, u32, u64 } from "@skein/rpc";
+import * as metapb from "./metapb.ts";
 
 export type NotLeader = { readonly region_id: number; readonly leader: metapb.Peer | null };
 export const NotLeader = message<NotLeader>("errorpb.NotLeader", { region_id: u64(1), leader: embed(2, metapb.Peer) });

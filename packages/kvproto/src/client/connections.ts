@@ -1,7 +1,7 @@
 /** Finds the leading placement driver by asking all known endpoints in parallel, and looks again when it stops responding or leading. */
 import { type TlsFiles, type World } from "@skein/base";
 import { createRpcClient, isRpcError, type RpcClient, RpcError } from "@skein/rpc";
-import { pdpb } from "../wire/index.ts";
+import { pdpb } from "../index.ts";
 import { pdClientErrors } from "./errors.ts";
 
 export interface ConnectionOptions {

@@ -4,8 +4,8 @@
  */
 import type { TlsFiles, World } from "@skein/base";
 import { type Input, isRpcError, type RpcClient } from "@skein/rpc";
-import type { DownPeer, Peer, PeerId, RegionId, RegionMeta, StoreId, StoreMeta } from "../core/model.ts";
-import { dr, type metapb, pdpb, peerOf, regionMessage, regionOf, type replication_modepb, storeMessage, storeOf } from "../wire/index.ts";
+import { dr, type metapb, pdpb, peerOf, regionMessage, regionOf, type replication_modepb, storeMessage, storeOf } from "../index.ts";
+import type { DownPeer, Peer, PeerId, RegionId, RegionMeta, StoreId, StoreMeta } from "../model.ts";
 import { Connections } from "./connections.ts";
 import { pdClientErrors } from "./errors.ts";
 import { openRegionHeartbeats, type RegionHeartbeatListener, type RegionHeartbeatStream } from "./region-heartbeats.ts";

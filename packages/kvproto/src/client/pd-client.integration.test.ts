@@ -1,11 +1,11 @@
 import { nodeWorld } from "@skein/base";
 import { createServer, implement } from "@skein/rpc";
 import { afterEach, describe, expect, test } from "vitest";
-import type { RegionMeta, StoreMeta } from "../core/model.ts";
-import { pdpb } from "../wire/index.ts";
+import { pdpb } from "../index.ts";
+import type { RegionMeta, StoreMeta } from "../model.ts";
+import { type MemoryPd, type MemoryPdOptions, startMemoryPd } from "../testing/memory-pd.ts";
 import { pdClientErrors } from "./errors.ts";
 import { createPdClient, type PdClient, type PdClientOptions } from "./pd-client.ts";
-import { type MemoryPd, type MemoryPdOptions, startMemoryPd } from "./testing/memory-pd.ts";
 
 const world = nodeWorld();
 const open: (() => PromiseLike<void> | void)[] = [];
