@@ -107,7 +107,6 @@ export {
 export { checkFolderFormat, checkFormat, markFolderFormat, newerFormat, storedFormats } from "./stored-format.ts";
 export { isAbort, TaskGroup } from "./task-group.ts";
 export { type TimeLimit, timeLimit } from "./time-limit.ts";
-export { ownTurnOf, turnOf } from "./turn.ts";
 export { unlessAborted } from "./unless-aborted.ts";
 export { type Build, builtFrom, isInstalled, isWritableCheckout, skeinFolder } from "./world/build.ts";
 export { freePort, freePorts, isPortFree } from "./world/free-port.ts";
@@ -134,3 +133,4 @@ export type {
   TlsFiles,
   World,
 } from "./world/world.ts";
+export { yieldInOrder, yieldToEventLoop } from "./yield.ts";

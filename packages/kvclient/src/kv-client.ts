@@ -4,12 +4,12 @@ import { tikvpb } from "@skein/kvproto";
 import { createPdClient, type PdClient } from "@skein/kvproto/client";
 import { requireBytes } from "./core/require-bytes.ts";
 import { kvErrors } from "./errors.ts";
-import { eitherOf, Patience } from "./patience.ts";
 import { createRawClient, type RawClient, type RawOptions, type ScanRange } from "./raw/raw-client.ts";
 import { sendByRegion, wholeKeys } from "./regions/by-region.ts";
 import { RegionCache } from "./regions/region-cache.ts";
 import { moved, RegionRequests } from "./regions/region-requests.ts";
 import type { StoreConnection } from "./regions/store-connection.ts";
+import { eitherOf, RetryBudget } from "./retry-budget.ts";
 import type { CommitTools } from "./txn/committer.ts";
 import { Coordinator, type CoordinatorOptions } from "./txn/coordinator.ts";
 import { destroyRange } from "./txn/destroy-range.ts";
@@ -144,7 +144,7 @@ export function createKvClient(world: World, options: KvClientOptions): KvClient
     begin,
     transact: async (run, transact = {}) => {
       const repeatsMax = transact.repeatsMax ?? 30;
-      const patience = new Patience(world, "a transaction", 120_000, eitherOf(controller.signal, transact.signal));
+      const budget = new RetryBudget(world, "a transaction", 120_000, eitherOf(controller.signal, transact.signal));
       for (let repeat = 0; ; repeat++) {
         const transaction = await begin(transact);
         try {
@@ -155,7 +155,7 @@ export function createKvClient(world: World, options: KvClientOptions): KvClient
           await transaction.rollback();
           const isLost = [kvErrors.writeConflict, kvErrors.deadlock, kvErrors.transactionLost].some(({ is }) => is(error));
           if (!isLost || repeat >= repeatsMax) throw error;
-          await patience.wait("lockFast", error);
+          await budget.wait("lockFast", error);
         }
       }
     },
@@ -172,17 +172,17 @@ export function createKvClient(world: World, options: KvClientOptions): KvClient
     split: async (keys, { isRaw = false } = {}) => {
       for (const key of keys) requireBytes(key);
       const { regions } = isRaw ? rawRequests : requests;
-      const patience = new Patience(world, "a split", 30_000, controller.signal);
+      const budget = new RetryBudget(world, "a split", 30_000, controller.signal);
       let refusals = 0;
       let refused: Error | null = null;
-      await sendByRegion(regions, keys, patience, {
+      await sendByRegion(regions, keys, budget, {
         ...wholeKeys,
         concurrencyMax: 1,
         send: async (region, group) => {
           const inside = group.filter((key) => Buffer.compare(key, region.startKey) !== 0);
           if (inside.length === 0) return [];
           const request = { split_keys: inside, is_raw_kv: isRaw };
-          const answer = await (isRaw ? rawRequests : requests).call(region, tikvpb.tikv.methods.SplitRegion, request, patience);
+          const answer = await (isRaw ? rawRequests : requests).call(region, tikvpb.tikv.methods.SplitRegion, request, budget);
           if (answer === moved) return group;
           if (answer.errors.length > 0) {
             refused = kvErrors.refused(["a split", answer.errors[0]?.abort || "no reason given"]);
@@ -194,7 +194,7 @@ export function createKvClient(world: World, options: KvClientOptions): KvClient
         afterRound: async () => {
           if (refused === null) return;
           if (++refusals > splitRefusalsMax) throw refused;
-          await patience.wait("placement", refused);
+          await budget.wait("placement", refused);
           refused = null;
         },
       });

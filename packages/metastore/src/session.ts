@@ -80,9 +80,9 @@ export async function openSession(
       await group[Symbol.asyncDispose]();
       if (lost.signal.aborted) return;
       lost.abort(new DOMException("the session is closed", "AbortError"));
-      const patience = new AbortController();
-      await Promise.race([store.revokeLease(granted.id).catch(() => {}), world.clock.sleep(revokeMs, patience.signal).catch(() => {})]);
-      patience.abort();
+      const timeout = new AbortController();
+      await Promise.race([store.revokeLease(granted.id).catch(() => {}), world.clock.sleep(revokeMs, timeout.signal).catch(() => {})]);
+      timeout.abort();
     })());
   return {
     lease: granted.id,

@@ -192,7 +192,7 @@ export async function createServer(world: World, options: ServerOptions): Promis
     (closing ??= (async () => {
       if (graceMs > 0) {
         // Connections close after their last call. Prefixed ones have no calls and are not awaited.
-        const patience = new AbortController();
+        const timeout = new AbortController();
         const finished = new Promise<void>((resolve) => {
           onEmpty = resolve;
         });
@@ -200,8 +200,8 @@ export async function createServer(world: World, options: ServerOptions): Promis
         grpc.drain();
         http.closeIdleConnections();
         isClosing = true;
-        if (open.size > openPrefixed.size) await Promise.race([finished, world.clock.sleep(graceMs, patience.signal).catch(() => {})]);
-        patience.abort();
+        if (open.size > openPrefixed.size) await Promise.race([finished, world.clock.sleep(graceMs, timeout.signal).catch(() => {})]);
+        timeout.abort();
       }
       grpc.cut();
       http.closeAllConnections();

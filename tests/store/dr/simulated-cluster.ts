@@ -43,7 +43,7 @@ export async function startSimulated({
       config,
       engine,
       pd,
-      patient: (ask) => ask(),
+      retry: (ask) => ask(),
       startTimeS: Math.floor(world.clock.nowMs() / 1000),
       ports: () => ({ client: 0, status: 0 }),
       signal,

@@ -32,7 +32,7 @@ export async function openDirectFile(path: string, isReadOnly: boolean): Promise
 
 /** O_DIRECT needs aligned memory, and a WebAssembly memory is the only kind that Node aligns. */
 class AlignedBuffers {
-  readonly #turns = new Semaphore(bufferCount);
+  readonly #permits = new Semaphore(bufferCount);
   readonly #free: Uint8Array[];
 
   constructor() {
@@ -42,9 +42,9 @@ class AlignedBuffers {
   }
 
   async lend<Result>(use: (buffer: Uint8Array) => Promise<Result>): Promise<Result> {
-    using _turn = await this.#turns.acquire();
+    using _permit = await this.#permits.acquire();
     const buffer = this.#free.pop();
-    assert(buffer !== undefined, "there is a buffer for every turn");
+    assert(buffer !== undefined, "there is a buffer for every permit");
     return await use(buffer).finally(() => this.#free.push(buffer));
   }
 }

@@ -8,9 +8,9 @@ import { earlierEnd, laterKey, nextKey } from "../core/keys.ts";
 import type { CachedRegion } from "../core/region-index.ts";
 import { requireBytes } from "../core/require-bytes.ts";
 import { kvErrors } from "../errors.ts";
-import { Patience } from "../patience.ts";
 import { batchBytesMax, batchKeysMax, sendByRegion } from "../regions/by-region.ts";
 import { moved, type RegionRequests, type SendOptions } from "../regions/region-requests.ts";
+import { RetryBudget } from "../retry-budget.ts";
 
 export interface RawOptions {
   /** A key space of its own: "default" (also ""), "write" or "lock". */
@@ -91,19 +91,19 @@ const scanPageMax = 1024;
 export function createRawClient(world: World, requests: RegionRequests, closing: AbortSignal, options: RawOptions = {}): RawClient {
   const { regions } = requests;
   const cf = options.columnFamily ?? "";
-  const patienceFor = (what: string) => new Patience(world, what, options.patienceMs ?? 40_000, closing);
+  const budgetFor = (what: string) => new RetryBudget(world, what, options.patienceMs ?? 40_000, closing);
   const { methods } = tikvpb.tikv;
 
   /** Tries until the region that holds the key has answered. */
   const atKey = async <A>(
     what: string,
     key: Uint8Array,
-    run: (region: CachedRegion, patience: Patience) => Promise<A | typeof moved>,
+    run: (region: CachedRegion, budget: RetryBudget) => Promise<A | typeof moved>,
   ): Promise<A> => {
     requireBytes(key);
-    const patience = patienceFor(what);
+    const budget = budgetFor(what);
     for (;;) {
-      const answer = await run(await regions.locate(key, patience), patience);
+      const answer = await run(await regions.locate(key, budget), budget);
       if (answer !== moved) return answer;
     }
   };
@@ -113,14 +113,14 @@ export function createRawClient(world: World, requests: RegionRequests, closing:
     items: readonly T[],
     keyOf: (item: T) => Uint8Array,
     sizeOf: (item: T) => number,
-    run: (region: CachedRegion, batch: readonly T[], patience: Patience) => Promise<boolean>,
+    run: (region: CachedRegion, batch: readonly T[], budget: RetryBudget) => Promise<boolean>,
   ): Promise<void> => {
     for (const item of items) requireBytes(keyOf(item));
-    const patience = patienceFor(what);
-    await sendByRegion(regions, items, patience, {
+    const budget = budgetFor(what);
+    await sendByRegion(regions, items, budget, {
       keyOf,
       sizeOf,
-      send: async (region, batch) => ((await run(region, batch, patience)) ? [] : batch),
+      send: async (region, batch) => ((await run(region, batch, budget)) ? [] : batch),
     });
   };
   const lost = (what: string) => (error: unknown) => {
@@ -137,13 +137,13 @@ export function createRawClient(world: World, requests: RegionRequests, closing:
 
   async function scan({ start, end, limit, reverse = false, keysOnly = false }: RawScanOptions): Promise<readonly KeyValue[]> {
     requireBytes(start, end);
-    const patience = patienceFor("a raw scan");
+    const budget = budgetFor("a raw scan");
     const found: KeyValue[] = [];
     // Forward: keys at or after `from`. Reverse: keys before `to`, where empty means unbounded.
     let from = start;
     let to = end;
     while (found.length < limit && (to.length === 0 || compareBytes(from, to) < 0)) {
-      const region = reverse ? await regions.locateBefore(to, patience) : await regions.locate(from, patience);
+      const region = reverse ? await regions.locateBefore(to, budget) : await regions.locate(from, budget);
       const lower = laterKey(from, region.startKey);
       const upper = earlierEnd(to, region.endKey);
       const pageLimit = Math.min(limit - found.length, scanPageMax);
@@ -153,7 +153,7 @@ export function createRawClient(world: World, requests: RegionRequests, closing:
         reverse
           ? { start_key: upper, end_key: lower, limit: pageLimit, reverse, key_only: keysOnly, cf }
           : { start_key: lower, end_key: upper, limit: pageLimit, key_only: keysOnly, cf },
-        patience,
+        budget,
       );
       if (answer === moved) continue;
       for (const pair of answer.kvs) found.push(okPair(pair));
@@ -176,14 +176,14 @@ export function createRawClient(world: World, requests: RegionRequests, closing:
 
   return {
     get: async (key) => {
-      const answer = await atKey("a raw get", key, (region, patience) => requests.command(region, "RawGet", { key, cf }, patience));
+      const answer = await atKey("a raw get", key, (region, budget) => requests.command(region, "RawGet", { key, cf }, budget));
       ok("a raw get", answer);
       return answer.not_found ? null : answer.value;
     },
     batchGet: async (keys) => {
       const found = new Map<string, KeyValue>();
-      await inRegions("a raw batch get", keys, same, lengthOf, async (region, batch, patience) => {
-        const answer = await requests.command(region, "RawBatchGet", { keys: batch, cf }, patience);
+      await inRegions("a raw batch get", keys, same, lengthOf, async (region, batch, budget) => {
+        const answer = await requests.command(region, "RawBatchGet", { keys: batch, cf }, budget);
         if (answer === moved) return false;
         for (const pair of answer.pairs) found.set(keyText(pair.key), okPair(pair));
         return true;
@@ -195,15 +195,15 @@ export function createRawClient(world: World, requests: RegionRequests, closing:
       const request = { key, value, cf, ttl: ttlS, for_cas: options.forCas ?? false };
       ok(
         "a raw put",
-        await atKey("a raw put", key, (region, patience) => requests.command(region, "RawPut", request, patience, sendWrite("a raw put"))),
+        await atKey("a raw put", key, (region, budget) => requests.command(region, "RawPut", request, budget, sendWrite("a raw put"))),
       );
     },
     batchPut: async (pairs, ttlS = 0) => {
       for (const { key, value } of pairs) requireBytes(key, value);
-      await inRegions("a raw batch put", lastOfEach(pairs), keyOfPair, sizeOfPair, async (region, batch, patience) => {
+      await inRegions("a raw batch put", lastOfEach(pairs), keyOfPair, sizeOfPair, async (region, batch, budget) => {
         const ttls = ttlS === 0 ? [] : [ttlS];
         const request = { pairs: batch, cf, ttls, for_cas: options.forCas ?? false };
-        const answer = await requests.command(region, "RawBatchPut", request, patience, sendWrite("a raw batch put"));
+        const answer = await requests.command(region, "RawBatchPut", request, budget, sendWrite("a raw batch put"));
         if (answer === moved) return false;
         ok("a raw batch put", answer);
         return true;
@@ -213,26 +213,26 @@ export function createRawClient(world: World, requests: RegionRequests, closing:
       const request = { key, cf, for_cas: options.forCas ?? false };
       ok(
         "a raw delete",
-        await atKey("a raw delete", key, (region, patience) =>
-          requests.command(region, "RawDelete", request, patience, sendWrite("a raw delete")),
+        await atKey("a raw delete", key, (region, budget) =>
+          requests.command(region, "RawDelete", request, budget, sendWrite("a raw delete")),
         ),
       );
     },
     batchDelete: (keys) =>
-      inRegions("a raw batch delete", keys, same, lengthOf, async (region, batch, patience) => {
+      inRegions("a raw batch delete", keys, same, lengthOf, async (region, batch, budget) => {
         const request = { keys: batch, cf, for_cas: options.forCas ?? false };
-        const answer = await requests.command(region, "RawBatchDelete", request, patience, sendWrite("a raw batch delete"));
+        const answer = await requests.command(region, "RawBatchDelete", request, budget, sendWrite("a raw batch delete"));
         if (answer === moved) return false;
         ok("a raw batch delete", answer);
         return true;
       }),
     deleteRange: async ({ start, end }) => {
       requireBytes(start, end);
-      const patience = patienceFor("a raw delete of a range");
+      const budget = budgetFor("a raw delete of a range");
       for (let from = start; end.length === 0 || compareBytes(from, end) < 0;) {
-        const region = await regions.locate(from, patience);
+        const region = await regions.locate(from, budget);
         const request = { start_key: from, end_key: earlierEnd(end, region.endKey), cf };
-        const answer = await requests.command(region, "RawDeleteRange", request, patience, sendWrite("a raw delete of a range"));
+        const answer = await requests.command(region, "RawDeleteRange", request, budget, sendWrite("a raw delete of a range"));
         if (answer === moved) continue;
         ok("a raw delete of a range", answer);
         if (region.endKey.length === 0) return;
@@ -256,8 +256,8 @@ export function createRawClient(world: World, requests: RegionRequests, closing:
         previous_not_exist: expected === null,
         ...(expected === null ? {} : { previous_value: expected }),
       };
-      const answer = await atKey("a compare and swap", key, (region, patience) =>
-        requests.call(region, methods.RawCompareAndSwap, request, patience, {
+      const answer = await atKey("a compare and swap", key, (region, budget) =>
+        requests.call(region, methods.RawCompareAndSwap, request, budget, {
           // Repeating it could find its own value and say that it was not swapped.
           onUnknown: lost("a compare and swap"),
         }),
@@ -266,20 +266,18 @@ export function createRawClient(world: World, requests: RegionRequests, closing:
       return { isSwapped: answer.succeed, previous: answer.previous_not_exist ? null : answer.previous_value };
     },
     ttl: async (key) => {
-      const answer = await atKey("a raw ttl", key, (region, patience) =>
-        requests.call(region, methods.RawGetKeyTTL, { key, cf }, patience),
-      );
+      const answer = await atKey("a raw ttl", key, (region, budget) => requests.call(region, methods.RawGetKeyTTL, { key, cf }, budget));
       ok("a raw ttl", answer);
       return answer.not_found ? null : answer.ttl;
     },
     checksum: async ({ start, end }) => {
       requireBytes(start, end);
-      const patience = patienceFor("a raw checksum");
+      const budget = budgetFor("a raw checksum");
       let [crc64Xor, keys, bytes] = [0n, 0, 0];
       for (let from = start; end.length === 0 || compareBytes(from, end) < 0;) {
-        const region = await regions.locate(from, patience);
+        const region = await regions.locate(from, budget);
         const range = { start_key: from, end_key: earlierEnd(end, region.endKey) };
-        const answer = await requests.call(region, methods.RawChecksum, { algorithm: "Crc64_Xor", ranges: [range] }, patience);
+        const answer = await requests.call(region, methods.RawChecksum, { algorithm: "Crc64_Xor", ranges: [range] }, budget);
         if (answer === moved) continue;
         ok("a raw checksum", answer);
         crc64Xor ^= answer.checksum;

@@ -1,7 +1,7 @@
 /** Requests for many keys: grouped by region, sent in parallel, and grouped again when a region has split, merged or moved. */
 import { forEachOf } from "../concurrency.ts";
 import type { CachedRegion } from "../core/region-index.ts";
-import type { Patience } from "../patience.ts";
+import type { RetryBudget } from "../retry-budget.ts";
 import type { RegionCache } from "./region-cache.ts";
 
 export interface RegionWork<T> {
@@ -23,13 +23,13 @@ export const batchBytesMax = 64 * 1024;
 export const batchKeysMax = 1024;
 const largeItemBytes = 1024 * 1024;
 
-/** The rounds are limited by `patience`, which the requests in `send` spend. */
-export async function sendByRegion<T>(regions: RegionCache, items: readonly T[], patience: Patience, work: RegionWork<T>): Promise<void> {
+/** The rounds are limited by `budget`, which the requests in `send` spend. */
+export async function sendByRegion<T>(regions: RegionCache, items: readonly T[], budget: RetryBudget, work: RegionWork<T>): Promise<void> {
   const { keyOf, sizeOf, concurrencyMax, send, afterRound } = work;
   let left = items;
   while (left.length > 0) {
     const again: T[] = [];
-    const batches = [...(await regions.group(left, keyOf, patience))].flatMap(([region, group]) =>
+    const batches = [...(await regions.group(left, keyOf, budget))].flatMap(([region, group]) =>
       (sizeOf === undefined ? [group] : batchesOf(group, sizeOf)).map((batch) => ({ region, batch })),
     );
     await forEachOf(batches, concurrencyMax ?? batchesInFlight(left, batches.length, sizeOf), async ({ region, batch }) => {

@@ -3,7 +3,7 @@ import type { RegionInfo } from "@skein/kvproto/client";
 import { Simulation } from "@skein/sim";
 import { expect, test } from "vitest";
 import { kvErrors } from "../errors.ts";
-import { Patience } from "../patience.ts";
+import { RetryBudget } from "../retry-budget.ts";
 import { RegionCache, type RegionDirectory } from "./region-cache.ts";
 
 const bytes = (text: string) => new TextEncoder().encode(text);
@@ -28,13 +28,13 @@ function start(regions: RegionInfo[], between: () => RegionInfo | null) {
     getStore: async () => null,
   };
   const cache = new RegionCache(world, pd, "raw", new Map());
-  const patience = () => new Patience(world, "a look", 3_000, signal);
+  const budget = () => new RetryBudget(world, "a look", 3_000, signal);
   const at = async (key: string) => {
-    const found = await cache.locate(bytes(key), patience());
+    const found = await cache.locate(bytes(key), budget());
     return `${found.id}@${found.version}`;
   };
   const before = async (key: string) => {
-    const found = await cache.locateBefore(bytes(key), patience());
+    const found = await cache.locateBefore(bytes(key), budget());
     return `${found.id}@${found.version}`;
   };
   return { simulation, cache, at, before };

@@ -5,7 +5,7 @@ import type { PdClient, RegionInfo } from "@skein/kvproto/client";
 import { encodeKey, userKeyFrom } from "@skein/kvproto/keys";
 import { type CachedRegion, type RegionFacts, RegionIndex } from "../core/region-index.ts";
 import { kvErrors } from "../errors.ts";
-import type { Patience } from "../patience.ts";
+import type { RetryBudget } from "../retry-budget.ts";
 import { StoreConnection } from "./store-connection.ts";
 
 /** The format of region boundaries: transactional keys are encoded, raw keys are not. */
@@ -48,23 +48,23 @@ export class RegionCache {
     return this.index.size;
   }
 
-  async locate(key: Uint8Array, patience: Patience): Promise<CachedRegion> {
-    return this.index.find(key) ?? this.load("at", key, patience);
+  async locate(key: Uint8Array, budget: RetryBudget): Promise<CachedRegion> {
+    return this.index.find(key) ?? this.load("at", key, budget);
   }
 
   /** The region that holds the keys right before `key`; an empty one means the end of all keys. */
-  async locateBefore(key: Uint8Array, patience: Patience): Promise<CachedRegion> {
-    return this.index.findBefore(key) ?? this.load("before", key, patience);
+  async locateBefore(key: Uint8Array, budget: RetryBudget): Promise<CachedRegion> {
+    return this.index.findBefore(key) ?? this.load("before", key, budget);
   }
 
   /** Groups by region, in the order of the items. */
-  async group<T>(items: readonly T[], keyOf: (item: T) => Uint8Array, patience: Patience): Promise<Map<CachedRegion, T[]>> {
+  async group<T>(items: readonly T[], keyOf: (item: T) => Uint8Array, budget: RetryBudget): Promise<Map<CachedRegion, T[]>> {
     const groups = new Map<CachedRegion, T[]>();
     let region: CachedRegion | undefined;
     for (const item of items) {
       const key = keyOf(item);
       if (region === undefined || !isInRange(key, region.startKey, region.endKey))
-        region = this.index.find(key) ?? (await this.load("at", key, patience));
+        region = this.index.find(key) ?? (await this.load("at", key, budget));
       const group = groups.get(region);
       if (group === undefined) groups.set(region, [item]);
       else group.push(item);
@@ -139,16 +139,16 @@ export class RegionCache {
     return this.mode === "raw" || key.length === 0 ? key : encodeKey(key);
   }
 
-  private async load(where: "at" | "before", key: Uint8Array, patience: Patience): Promise<CachedRegion> {
+  private async load(where: "at" | "before", key: Uint8Array, budget: RetryBudget): Promise<CachedRegion> {
     for (;;) {
-      patience.mustGoOn();
-      const info = await patience.race(this.look(where, key));
+      budget.throwIfAborted();
+      const info = await budget.race(this.look(where, key));
       if (info !== null && info.meta.peers.length > 0) {
         const region = this.take(info);
         // Right after a split, the cache may be newer than the placement driver.
         if (holds(region, where, key)) return region;
       }
-      await patience.wait("placement", kvErrors.refused(["a region lookup", "the placement driver has no region for the key"]));
+      await budget.wait("placement", kvErrors.refused(["a region lookup", "the placement driver has no region for the key"]));
     }
   }
 

@@ -10,7 +10,7 @@ import type { errorpb, kvrpcpb, tikvpb } from "@skein/kvproto";
 import { type Input, isRpcError, type RpcError, type UnaryMethod } from "@skein/rpc";
 import type { CachedRegion, Replica } from "../core/region-index.ts";
 import { kvErrors } from "../errors.ts";
-import type { Patience } from "../patience.ts";
+import type { RetryBudget } from "../retry-budget.ts";
 import type { RegionCache } from "./region-cache.ts";
 import type { CommandKind, StoreConnection } from "./store-connection.ts";
 
@@ -46,11 +46,11 @@ export class RegionRequests {
     region: CachedRegion,
     kind: K,
     request: Omit<Input<tikvpb.BatchRequests[K]>, "context">,
-    patience: Patience,
+    budget: RetryBudget,
     options: SendOptions = {},
   ): Promise<tikvpb.BatchResponses[K] | Moved> {
     const timeoutMs = options.timeoutMs ?? requestMs;
-    return this.repeat(region, patience, options, (connection, context) => {
+    return this.repeat(region, budget, options, (connection, context) => {
       // The fields match the request's kind, which TypeScript cannot infer through the index.
       const value = { ...request, context } as unknown as Input<tikvpb.BatchRequests[K]>;
       return connection.command(kind, value, timeoutMs) as Promise<tikvpb.BatchResponses[K] & WithRegionError>;
@@ -61,18 +61,18 @@ export class RegionRequests {
     region: CachedRegion,
     method: UnaryMethod<Q, A>,
     request: Omit<Input<Q>, "context">,
-    patience: Patience,
+    budget: RetryBudget,
     options: SendOptions = {},
   ): Promise<A | Moved> {
     const deadlineMs = options.timeoutMs ?? requestMs;
-    return this.repeat(region, patience, options, (connection, context) =>
+    return this.repeat(region, budget, options, (connection, context) =>
       connection.call(method, { ...request, context } as unknown as Input<Q>, { deadlineMs }),
     );
   }
 
   private async repeat<A extends WithRegionError>(
     region: CachedRegion,
-    patience: Patience,
+    budget: RetryBudget,
     options: SendOptions,
     run: (connection: StoreConnection, context: Input<kvrpcpb.Context>) => Promise<A>,
   ): Promise<A | Moved> {
@@ -82,10 +82,10 @@ export class RegionRequests {
       const replica = region.replicas[byReplica ? ++this.lastReplica % region.replicas.length : region.leader] as Replica;
       let answer: A;
       let isSent = false;
-      patience.mustGoOn();
+      budget.throwIfAborted();
       try {
         const connection = await this.regions.connection(replica.storeId);
-        patience.mustGoOn();
+        budget.throwIfAborted();
         const context: Input<kvrpcpb.Context> = {
           region_id: region.id,
           region_epoch: { conf_ver: region.confVer, version: region.version },
@@ -95,11 +95,11 @@ export class RegionRequests {
           ...options.context,
         };
         isSent = true;
-        answer = await patience.race(run(connection, context));
+        answer = await budget.race(run(connection, context));
       } catch (error) {
-        if (patience.isOver) {
+        if (budget.isAborted) {
           if (isSent) options.onUnknown?.(error);
-          patience.mustGoOn();
+          budget.throwIfAborted();
         }
         if (!isRpcError(error) && !kvErrors.refused.is(error)) throw error;
         if (isRpcError(error, "invalid_argument") || isRpcError(error, "unimplemented")) throw error;
@@ -113,7 +113,7 @@ export class RegionRequests {
         // The store is not responding, so try another peer. After all have been tried, ask the placement driver.
         if (tried % Math.max(region.replicas.length, 1) === 0) this.regions.forget(region);
         else region.leader = (region.leader + 1) % region.replicas.length;
-        await patience.wait("store", error);
+        await budget.wait("store", error);
         continue;
       }
       const refusal = answer.region_error;
@@ -123,7 +123,7 @@ export class RegionRequests {
         continue;
       }
       if (refusal.is_undetermined) options.onUnknown?.(kvErrors.refused([`a request to region ${region.id}`, refusal.message]));
-      if ((await this.deal(region, replica, refusal, tried, patience)) === "moved") return moved;
+      if ((await this.deal(region, replica, refusal, tried, budget)) === "moved") return moved;
     }
   }
 
@@ -133,7 +133,7 @@ export class RegionRequests {
     replica: Replica,
     refusal: errorpb.Error,
     tried: number,
-    patience: Patience,
+    budget: RetryBudget,
   ): Promise<"again" | "moved"> {
     const cause = kvErrors.refused([`a request to region ${region.id}`, refusal.message]);
     if (refusal.not_leader !== null) {
@@ -142,12 +142,12 @@ export class RegionRequests {
       if (at >= 0 && at !== region.leader) {
         region.leader = at;
         // Back off if two stores each name the other as leader.
-        if (tried % hintsMax === 0) await patience.wait("region", cause);
+        if (tried % hintsMax === 0) await budget.wait("region", cause);
         return "again";
       }
       if (leader !== null && at < 0) this.regions.forget(region);
       else region.leader = (region.leader + 1) % region.replicas.length;
-      await patience.wait("region", cause);
+      await budget.wait("region", cause);
       return region.isValid ? "again" : "moved";
     }
     if (refusal.epoch_not_match !== null) {
@@ -158,28 +158,28 @@ export class RegionRequests {
           id === region.id && ((region_epoch?.version ?? 0) < region.version || (region_epoch?.conf_ver ?? 0) < region.confVer),
       );
       // The store is out of date, and the placement driver was right.
-      if (isBehind || current_regions.length === 0) await patience.wait("region", cause);
+      if (isBehind || current_regions.length === 0) await budget.wait("region", cause);
       else {
         this.regions.learn(current_regions, replica.storeId);
-        await patience.again(cause);
+        await budget.again(cause);
       }
       return "moved";
     }
     if (refusal.server_is_busy !== null) {
-      await patience.wait("busy", cause, refusal.server_is_busy.backoff_ms);
+      await budget.wait("busy", cause, refusal.server_is_busy.backoff_ms);
       return "again";
     }
     if (refusal.store_not_match !== null) {
       this.regions.forgetStore(replica.storeId);
       this.regions.forget(region);
-      await patience.wait("region", cause);
+      await budget.wait("region", cause);
       return "moved";
     }
     if (refusal.raft_entry_too_large !== null)
       throw kvErrors.tooLarge(["a request", refusal.raft_entry_too_large.entry_size, 8 * 1024 * 1024], cause);
     if (refusal.disk_full !== null) {
       // Its leaders go to stores that have room.
-      await patience.wait("busy", cause);
+      await budget.wait("busy", cause);
       return "again";
     }
     const isHereStill =
@@ -191,7 +191,7 @@ export class RegionRequests {
       refusal.data_is_not_ready !== null ||
       refusal.RecoveryInProgress !== null;
     if (!isHereStill) this.regions.forget(region);
-    await patience.wait("region", cause);
+    await budget.wait("region", cause);
     return isHereStill ? "again" : "moved";
   }
 }

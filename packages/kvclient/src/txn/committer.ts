@@ -12,9 +12,9 @@ import type { kvrpcpb } from "@skein/kvproto";
 import type { PdClient } from "@skein/kvproto/client";
 import type { CachedRegion } from "../core/region-index.ts";
 import { kvErrors } from "../errors.ts";
-import { Patience } from "../patience.ts";
 import { batchesOf, batchKeysMax, type RegionWork, sendByRegion, wholeKeys } from "../regions/by-region.ts";
 import { moved, type RegionRequests } from "../regions/region-requests.ts";
+import { RetryBudget } from "../retry-budget.ts";
 import { aboutKey, keyError } from "./key-errors.ts";
 import type { LockCommits } from "./lock-commits.ts";
 import type { LockResolver } from "./lock-resolver.ts";
@@ -105,7 +105,7 @@ export class Committer {
   private readonly tools: CommitTools;
   private readonly plan: CommitPlan;
   private readonly options: CommitOptions;
-  private readonly patience: Patience;
+  private readonly budget: RetryBudget;
   /** Whether a prewrite may have arrived without an answer. */
   private isUnknown = false;
   /** Whether the prewrites alone may commit the transaction. */
@@ -118,7 +118,7 @@ export class Committer {
     this.tools = tools;
     this.plan = plan;
     this.options = options;
-    this.patience = new Patience(tools.world, "a commit", options.patienceMs ?? 60_000, options.signal ?? tools.closing);
+    this.budget = new RetryBudget(tools.world, "a commit", options.patienceMs ?? 60_000, options.signal ?? tools.closing);
   }
 
   /**
@@ -151,14 +151,14 @@ export class Committer {
 
   /** Releases the locks taken for the commit. */
   async rollback(): Promise<void> {
-    const patience = new Patience(this.tools.world, "a rollback", 20_000 + this.plan.mutations.length, this.tools.closing);
+    const budget = new RetryBudget(this.tools.world, "a rollback", 20_000 + this.plan.mutations.length, this.tools.closing);
     const { startTs } = this.plan;
-    await sendByRegion(this.tools.requests.regions, this.keys(), patience, {
+    await sendByRegion(this.tools.requests.regions, this.keys(), budget, {
       ...wholeKeys,
       sizeOf: settledLockBytes,
       send: async (region, keys) => {
-        const send = () => this.tools.requests.command(region, "BatchRollback", { start_version: startTs, keys }, patience);
-        return (await untilSettled(patience, startTs, send)) ? [] : keys;
+        const send = () => this.tools.requests.command(region, "BatchRollback", { start_version: startTs, keys }, budget);
+        return (await untilSettled(budget, startTs, send)) ? [] : keys;
       },
     });
   }
@@ -169,7 +169,7 @@ export class Committer {
   }
 
   private async prewriteAll(): Promise<Prewritten> {
-    const { plan, tools, patience } = this;
+    const { plan, tools, budget } = this;
     const keyBytes = plan.mutations.reduce((sum, { key }) => sum + key.length, 0);
     const tryOnePhase = plan.confirm === undefined && this.options.onePhase !== false && (await this.fitsOneRequest());
     // Readers treat an async commit as committed once all its locks exist. A check leaves no lock, yet may have failed.
@@ -183,7 +183,7 @@ export class Committer {
     this.commitsByPrewrite = tryAsync || tryOnePhase;
     let minCommitTs = (plan.forUpdateTs > plan.startTs ? plan.forUpdateTs : plan.startTs) + 1n;
     // Anything committed before this commit began, on any store, must have an earlier timestamp.
-    if (tryAsync || tryOnePhase) minCommitTs = (await patience.race(tools.pd.tso())) + 1n;
+    if (tryAsync || tryOnePhase) minCommitTs = (await budget.race(tools.pd.tso())) + 1n;
     const maxCommitTs = this.latestCommitTs(minCommitTs);
     const state: Prewritten = { isAsync: tryAsync, minCommitTs: 0n, onePhaseTs: 0n };
     const attempt: Attempt = { minCommitTs, maxCommitTs: tryAsync || tryOnePhase ? maxCommitTs : 0n, tryAsync, tryOnePhase };
@@ -192,14 +192,14 @@ export class Committer {
       sizeOf,
       send: (region, batch) => this.prewrite(region, batch, attempt, state),
     };
-    for (const stage of this.stages()) await sendByRegion(tools.requests.regions, stage, patience, work);
+    for (const stage of this.stages()) await sendByRegion(tools.requests.regions, stage, budget, work);
     return state;
   }
 
   private async fitsOneRequest(): Promise<boolean> {
     const { mutations } = this.plan;
     if (mutations.length > batchKeysMax || batchesOf(mutations, sizeOf).length > 1) return false;
-    const { startKey, endKey } = await this.tools.requests.regions.locate((mutations[0] as Mutation).key, this.patience);
+    const { startKey, endKey } = await this.tools.requests.regions.locate((mutations[0] as Mutation).key, this.budget);
     return mutations.every(({ key }) => isInRange(key, startKey, endKey));
   }
 
@@ -227,7 +227,7 @@ export class Committer {
     attempt: Attempt,
     state: Prewritten,
   ): Promise<readonly Mutation[]> {
-    const { plan, tools, patience } = this;
+    const { plan, tools, budget } = this;
     const listsSecondaries = attempt.tryAsync && batch.some(({ key }) => compareBytes(key, plan.primary) === 0);
     const context: { is_retry_request?: boolean } = {};
     const request = {
@@ -248,15 +248,15 @@ export class Committer {
       weight: Math.max(plan.weight ?? 0, plan.mutations.length),
     };
     for (let blockedAtMs: number | undefined; ;) {
-      const sentAtMs = request.wait_left_ms > 0 ? patience.waitedMs : undefined;
-      const answer = await tools.requests.command(region, "Prewrite", request, patience, {
+      const sentAtMs = request.wait_left_ms > 0 ? budget.waitedMs : undefined;
+      const answer = await tools.requests.command(region, "Prewrite", request, budget, {
         context,
         onUnknown: () => {
           this.isUnknown = true;
           context.is_retry_request = true;
         },
       });
-      if (sentAtMs !== undefined) patience.extend(patience.waitedMs - sentAtMs);
+      if (sentAtMs !== undefined) budget.extend(budget.waitedMs - sentAtMs);
       if (answer === moved) return batch;
       if (answer.errors.length === 0) {
         if (answer.one_pc_commit_ts > 0n) state.onePhaseTs = answer.one_pc_commit_ts;
@@ -268,9 +268,9 @@ export class Committer {
       // This is no verdict, because an earlier try whose answer was lost may still be waiting.
       if (deadlock !== null) throw kvErrors.deadlock([deadlock.lock_key, deadlock.lock_ts]);
       if (locked?.is_range === true && this.options.rangeWait !== undefined) {
-        blockedAtMs ??= patience.waitedMs;
+        blockedAtMs ??= budget.waitedMs;
         const isWhole = batch.length === plan.mutations.length;
-        request.wait_left_ms = await this.timeToWait(locked, this.options.rangeWait, isWhole, patience.waitedMs - blockedAtMs);
+        request.wait_left_ms = await this.timeToWait(locked, this.options.rangeWait, isWhole, budget.waitedMs - blockedAtMs);
         request.lock_ttl = plan.lockTtlMs();
         if (isWhole || !request.use_async_commit) continue;
         await this.giveUpAsyncCommit(attempt, state);
@@ -279,35 +279,35 @@ export class Committer {
       if (this.options.trustsLocks === true && conflict?.reason === "Optimistic" && conflict.conflict_ts !== plan.startTs) {
         // Typically the rollback record of a commit that yielded to this transaction.
         request.for_update_ts = await tools.pd.tso();
-        await patience.again(kvErrors.writeConflict([conflict.key, plan.startTs, conflict.conflict_commit_ts]));
+        await budget.again(kvErrors.writeConflict([conflict.key, plan.startTs, conflict.conflict_commit_ts]));
         continue;
       }
-      blockedAtMs ??= patience.waitedMs;
-      await this.overcome(answer.errors, patience.waitedMs - blockedAtMs);
+      blockedAtMs ??= budget.waitedMs;
+      await this.overcome(answer.errors, budget.waitedMs - blockedAtMs);
     }
   }
 
   /** How long a prewrite may still wait for a range lock. */
   private async timeToWait({ key, lock_version }: kvrpcpb.LockInfo, wait: LockWait, isWhole: boolean, blockedMs: number): Promise<number> {
-    const { plan, options, patience } = this;
+    const { plan, options, budget } = this;
     // Without a primary, the locks that are already written would stop readers for as long as this waits.
     const stopsReaders = options.yieldsToLocks === true && !isWhole && plan.mutations.length <= batchKeysMax;
     if (stopsReaders && !this.isUnknown) throw aboutKey(key, kvErrors.writeConflict([key, plan.startTs, lock_version]));
     const cause = kvErrors.lockWaitTimedOut([key, lock_version]);
     if (blockedMs >= wait.waitMs) throw cause;
     wait.signal?.throwIfAborted();
-    await patience.again(cause);
+    await budget.again(cause);
     return Math.ceil(wait.waitMs - blockedMs);
   }
 
   /** Readers can pass the locks of a transaction whose primary says that it commits in two phases. */
   private async giveUpAsyncCommit(attempt: Attempt, state: Prewritten): Promise<void> {
-    const { plan, tools, patience } = this;
+    const { plan, tools, budget } = this;
     if (!attempt.tryAsync) return;
     attempt.tryAsync = false;
     state.isAsync = false;
     const primary = plan.mutations.filter(({ key }) => compareBytes(key, plan.primary) === 0);
-    await sendByRegion(tools.requests.regions, primary, patience, {
+    await sendByRegion(tools.requests.regions, primary, budget, {
       keyOf: ({ key }) => key,
       send: (region, batch) => this.prewrite(region, batch, attempt, state),
     });
@@ -315,7 +315,7 @@ export class Committer {
 
   /** Returns when a refused prewrite is worth sending again. */
   private async overcome(errors: readonly kvrpcpb.KeyError[], blockedMs: number): Promise<void> {
-    const { plan, tools, patience } = this;
+    const { plan, tools, budget } = this;
     const locks: kvrpcpb.LockInfo[] = [];
     let failure: Error | null = null;
     for (const error of errors) {
@@ -330,29 +330,29 @@ export class Committer {
       if (this.verdicts.has(refusal) || !this.isUnknown) throw refusal;
       failure = refusal;
     }
-    if (failure !== null) return patience.wait("store", failure);
-    const { waitMs } = await tools.resolver.resolve(locks, 0n, patience);
+    if (failure !== null) return budget.wait("store", failure);
+    const { waitMs } = await tools.resolver.resolve(locks, 0n, budget);
     const first = locks[0];
     if (waitMs === 0 || first === undefined) return;
     // After a lost answer, only a store's verdict settles the outcome.
     const mayYield = this.options.yieldsToLocks === true && !this.isUnknown;
     if (mayYield && (first.lock_version > plan.startTs || blockedMs >= yieldAfterMs))
       throw aboutKey(first.key, kvErrors.writeConflict([first.key, plan.startTs, first.lock_version]));
-    await patience.wait(mayYield ? "lockFast" : "lock", kvErrors.lockWaitTimedOut([first.key, first.lock_version]));
+    await budget.wait(mayYield ? "lockFast" : "lock", kvErrors.lockWaitTimedOut([first.key, first.lock_version]));
   }
 
   /** The commit point of a two-phase transaction. */
   private async commitPrimary(): Promise<bigint> {
-    const { plan, tools, patience } = this;
+    const { plan, tools, budget } = this;
     let isUnknown = false;
     const onUnknown = () => {
       isUnknown = true;
     };
     try {
       for (let commitTs = await this.newCommitTs(); ;) {
-        const region = await tools.requests.regions.locate(plan.primary, patience);
+        const region = await tools.requests.regions.locate(plan.primary, budget);
         const request = { start_version: plan.startTs, keys: [plan.primary], commit_version: commitTs };
-        const answer = await tools.requests.command(region, "Commit", request, patience, { onUnknown });
+        const answer = await tools.requests.command(region, "Commit", request, budget, { onUnknown });
         if (answer === moved) continue;
         if (answer.error === null) return answer.commit_version > 0n ? answer.commit_version : commitTs;
         if (answer.error.commit_ts_expired !== null) {
@@ -363,7 +363,7 @@ export class Committer {
         }
         const error = this.refused(answer.error);
         if (!this.verdicts.has(error) && isUnknown) {
-          await patience.wait("store", error);
+          await budget.wait("store", error);
           continue;
         }
         isUnknown = false;
@@ -377,7 +377,7 @@ export class Committer {
   }
 
   private async newCommitTs(): Promise<bigint> {
-    const commitTs = await this.patience.race(this.tools.pd.tso());
+    const commitTs = await this.budget.race(this.tools.pd.tso());
     this.latestCommitTs(commitTs);
     await this.plan.confirm?.(commitTs);
     return commitTs;

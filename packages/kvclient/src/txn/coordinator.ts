@@ -3,10 +3,10 @@ import { compareBytes, copyBytes, keyText, type Timer } from "@skein/base";
 import type { kvrpcpb } from "@skein/kvproto";
 import type { CachedRegion } from "../core/region-index.ts";
 import { kvErrors } from "../errors.ts";
-import { Patience } from "../patience.ts";
 import type { ScanRange } from "../raw/raw-client.ts";
 import { batchedKeys, sendByRegion } from "../regions/by-region.ts";
 import { moved } from "../regions/region-requests.ts";
+import { RetryBudget } from "../retry-budget.ts";
 import { type CommitOptions, type CommitTools, Committer, type LockWait, type Mutation } from "./committer.ts";
 import { keyError } from "./key-errors.ts";
 import { type RangeCall, RangeLocks } from "./range-locks.ts";
@@ -175,17 +175,17 @@ export class Coordinator {
     }
     if (missing.size === 0) return;
     const wanted = [...missing.values()].sort(compareBytes);
-    const patience = new Patience(this.tools.world, "a lock", call.waitMs + 30_000 + wanted.length, this.tools.closing, call.signal);
+    const budget = new RetryBudget(this.tools.world, "a lock", call.waitMs + 30_000 + wanted.length, this.tools.closing, call.signal);
     while (this.forUpdateTs <= this.releasedTs) this.observe(await this.tools.pd.tso());
     const isFirst = this.primary === null;
     try {
       if (isFirst) {
         // Lock the primary first: a lock without a primary would look abandoned.
         this.primary = wanted[0] as Uint8Array;
-        await this.lockKeys([this.primary], call, patience);
+        await this.lockKeys([this.primary], call, budget);
         this.beat();
       }
-      await this.lockKeys(isFirst ? wanted.slice(1) : wanted, call, patience);
+      await this.lockKeys(isFirst ? wanted.slice(1) : wanted, call, budget);
       this.requireOpen();
     } catch (error) {
       for (const name of missing.keys()) this.locks.delete(name);
@@ -198,22 +198,22 @@ export class Coordinator {
     }
   }
 
-  private lockKeys(keys: readonly Uint8Array[], call: LockCall, patience: Patience): Promise<void> {
-    return sendByRegion(this.tools.requests.regions, keys, patience, {
+  private lockKeys(keys: readonly Uint8Array[], call: LockCall, budget: RetryBudget): Promise<void> {
+    return sendByRegion(this.tools.requests.regions, keys, budget, {
       ...batchedKeys,
-      send: async (region, batch) => ((await this.lockBatch(region, batch, call, patience)) ? [] : batch),
+      send: async (region, batch) => ((await this.lockBatch(region, batch, call, budget)) ? [] : batch),
     });
   }
 
   /** False when the region moved. */
-  private async lockBatch(region: CachedRegion, batch: readonly Uint8Array[], call: LockCall, patience: Patience): Promise<boolean> {
+  private async lockBatch(region: CachedRegion, batch: readonly Uint8Array[], call: LockCall, budget: RetryBudget): Promise<boolean> {
     const { requests, resolver, pd, world } = this.tools;
     const deadlineMs = world.clock.monotonicMs() + call.waitMs;
     for (;;) {
       call.signal?.throwIfAborted();
       this.requireOpen();
       const request = this.lockRequest(batch, call, deadlineMs - world.clock.monotonicMs());
-      const answer = await requests.command(region, "PessimisticLock", request, patience);
+      const answer = await requests.command(region, "PessimisticLock", request, budget);
       if (answer === moved) return false;
       if (answer.errors.length === 0) {
         this.remember(batch, call, request.for_update_ts, answer);
@@ -228,14 +228,14 @@ export class Coordinator {
       const locks = answer.errors.flatMap(({ locked }) => locked ?? []);
       const first = locks[0];
       if (first === undefined) continue;
-      if (!first.is_range && (await resolver.resolve(locks, 0n, patience)).waitMs === 0) {
-        await resolver.resolveFollowing(first, patience);
+      if (!first.is_range && (await resolver.resolve(locks, 0n, budget)).waitMs === 0) {
+        await resolver.resolveFollowing(first, budget);
         continue;
       }
       const cause = kvErrors.lockWaitTimedOut([first.key, first.lock_version]);
       if (world.clock.monotonicMs() >= deadlineMs) throw cause;
       // A pause would cost it its place in the queue for a range.
-      await (first.is_range ? patience.again(cause) : patience.wait("lockFast", cause));
+      await (first.is_range ? budget.again(cause) : budget.wait("lockFast", cause));
     }
   }
 
@@ -276,12 +276,12 @@ export class Coordinator {
     const { requests } = this.tools;
     const { forUpdateTs } = this;
     this.releasedTs = forUpdateTs;
-    const patience = new Patience(this.tools.world, "the release of locks", 20_000, this.tools.closing);
-    await sendByRegion(requests.regions, keys, patience, {
+    const budget = new RetryBudget(this.tools.world, "the release of locks", 20_000, this.tools.closing);
+    await sendByRegion(requests.regions, keys, budget, {
       ...batchedKeys,
       send: async (region, group) => {
         const request = { start_version: this.startTs, for_update_ts: forUpdateTs, keys: group };
-        const answer = await requests.command(region, "PessimisticRollback", request, patience);
+        const answer = await requests.command(region, "PessimisticRollback", request, budget);
         return answer === moved ? group : [];
       },
     });
@@ -304,12 +304,12 @@ export class Coordinator {
       if (this.locks.size > 0) this.lostBy = `it lived for longer than ${lifeMsMax} ms`;
       return;
     }
-    const patience = new Patience(this.tools.world, "a transaction's heartbeat", heartbeatMs, this.tools.closing);
+    const budget = new RetryBudget(this.tools.world, "a transaction's heartbeat", heartbeatMs, this.tools.closing);
     const request = { primary_lock: primary, start_version: this.startTs, advise_lock_ttl: ageMs + longTtlMs };
     try {
       for (;;) {
-        const region = await this.tools.requests.regions.locate(primary, patience);
-        const answer = await this.tools.requests.command(region, "TxnHeartBeat", request, patience);
+        const region = await this.tools.requests.regions.locate(primary, budget);
+        const answer = await this.tools.requests.command(region, "TxnHeartBeat", request, budget);
         if (answer === moved) continue;
         // There is nothing to keep alive until the commit has written its primary.
         if (answer.error !== null && answer.error.txn_not_found !== null && this.locks.size > 0) this.lostBy = "its primary lock is gone";

@@ -2,10 +2,10 @@
  * Turns the locks of committed transactions into versions. Nobody waits for this, so small transactions that commit in one turn share a
  * request per region. Locks that are left over are resolved by the next transaction that meets them.
  */
-import { turnOf, type World } from "@skein/base";
-import { Patience } from "../patience.ts";
+import { type World, yieldToEventLoop } from "@skein/base";
 import { sendByRegion } from "../regions/by-region.ts";
 import type { RegionRequests } from "../regions/region-requests.ts";
+import { RetryBudget } from "../retry-budget.ts";
 import { settledLockBytes, untilSettled } from "./settle-locks.ts";
 
 export interface Committed {
@@ -38,34 +38,34 @@ export class LockCommits {
   add(of: Committed, keys: readonly Uint8Array[]): void {
     if (keys.length === 0) return;
     const locks = keys.map((key) => ({ key, of }));
-    if (keys.length > sharingKeysMax) return this.#background(this.#commit(locks, this.#patienceFor(locks)));
+    if (keys.length > sharingKeysMax) return this.#background(this.#commit(locks, this.#budgetFor(locks)));
     if (this.#gathered.length === 0) this.#background(this.#commitGathered());
     this.#gathered.push(...locks);
   }
 
   async #commitGathered(): Promise<void> {
-    await turnOf(this.#world.clock);
+    await yieldToEventLoop(this.#world.clock);
     const locks = this.#gathered;
     this.#gathered = [];
     // All regions at once, so that one without a leader does not delay the transactions of the others.
-    await this.#commit(locks, this.#patienceFor(locks), Number.POSITIVE_INFINITY);
+    await this.#commit(locks, this.#budgetFor(locks), Number.POSITIVE_INFINITY);
   }
 
-  #patienceFor(locks: readonly CommittedLock[]): Patience {
-    return new Patience(this.#world, "the commit of secondaries", 20_000 + locks.length, this.#closing);
+  #budgetFor(locks: readonly CommittedLock[]): RetryBudget {
+    return new RetryBudget(this.#world, "the commit of secondaries", 20_000 + locks.length, this.#closing);
   }
 
-  #commit(locks: readonly CommittedLock[], patience: Patience, concurrencyMax?: number): Promise<void> {
-    return sendByRegion(this.#requests.regions, locks, patience, {
+  #commit(locks: readonly CommittedLock[], budget: RetryBudget, concurrencyMax?: number): Promise<void> {
+    return sendByRegion(this.#requests.regions, locks, budget, {
       keyOf: ({ key }) => key,
       sizeOf: ({ key }) => settledLockBytes(key),
       concurrencyMax,
       send: async (region, batch) => {
         const request = { txn_infos: byTransaction(batch) };
-        const send = () => this.#requests.command(region, "ResolveLock", request, patience);
-        const isSettled = await untilSettled(patience, (batch[0] as CommittedLock).of.startTs, send);
+        const send = () => this.#requests.command(region, "ResolveLock", request, budget);
+        const isSettled = await untilSettled(budget, (batch[0] as CommittedLock).of.startTs, send);
         // Not in the next round, which waits for the slowest region.
-        if (!isSettled) await this.#commit(batch, patience, concurrencyMax);
+        if (!isSettled) await this.#commit(batch, budget, concurrencyMax);
         return [];
       },
     });

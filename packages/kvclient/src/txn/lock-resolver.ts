@@ -9,9 +9,9 @@ import { keyText, type World } from "@skein/base";
 import type { kvrpcpb } from "@skein/kvproto";
 import type { PdClient } from "@skein/kvproto/client";
 import { kvErrors } from "../errors.ts";
-import { Patience } from "../patience.ts";
 import { batchedKeys, type RegionWork, sendByRegion } from "../regions/by-region.ts";
 import { moved, type RegionRequests } from "../regions/region-requests.ts";
+import { RetryBudget } from "../retry-budget.ts";
 
 /** A transaction's status. `alive` holds the milliseconds until others may roll it back. */
 export type TxnFate =
@@ -53,13 +53,13 @@ export class LockResolver {
   /**
    * Resolves blocking locks and removes the dead ones. `readTs` is the reader's timestamp, or 0 for a writer, which any live lock blocks.
    */
-  async resolve(locks: readonly kvrpcpb.LockInfo[], readTs: bigint, patience: Patience): Promise<ResolveResult> {
+  async resolve(locks: readonly kvrpcpb.LockInfo[], readTs: bigint, budget: RetryBudget): Promise<ResolveResult> {
     const passable: bigint[] = [];
     let waitMs = 0;
     for (const group of byTransaction(locks)) {
       const first = group[0] as kvrpcpb.LockInfo;
-      const fate = await this.fateOf(first, readTs, patience);
-      if (fate.kind !== "alive") await this.settle(group, fate, patience);
+      const fate = await this.fateOf(first, readTs, budget);
+      if (fate.kind !== "alive") await this.settle(group, fate, budget);
       else if (fate.isPassable) passable.push(first.lock_version);
       else waitMs = waitMs === 0 ? fate.leftMs : Math.min(waitMs, fate.leftMs);
     }
@@ -70,20 +70,20 @@ export class LockResolver {
    * Resolves the next locks of a transaction that has ended. A lock request reports only the first lock in its way, after waiting for it,
    * so each row of a dead transaction would cost a wait of its own.
    */
-  async resolveFollowing({ key, lock_version: startTs }: kvrpcpb.LockInfo, patience: Patience): Promise<void> {
-    const region = await this.requests.regions.locate(key, patience);
+  async resolveFollowing({ key, lock_version: startTs }: kvrpcpb.LockInfo, budget: RetryBudget): Promise<void> {
+    const region = await this.requests.regions.locate(key, budget);
     const request = { max_version: startTs, start_key: key, end_key: region.endKey, limit: scanMax };
-    const answer = await this.requests.command(region, "ScanLock", request, patience);
+    const answer = await this.requests.command(region, "ScanLock", request, budget);
     // The caller meets any locks that are missed here, and comes back.
     if (answer === moved) return;
     const locks = answer.locks.filter((lock) => lock.lock_version === startTs);
-    await this.resolve(locks, 0n, patience);
+    await this.resolve(locks, 0n, budget);
   }
 
   /**
    * With `endsAtTs`, a transaction that has expired by then is rolled back permanently. By default, expiry is judged now and is not final.
    */
-  private async fateOf(lock: kvrpcpb.LockInfo, readTs: bigint, patience: Patience, endsAtTs?: bigint): Promise<TxnFate> {
+  private async fateOf(lock: kvrpcpb.LockInfo, readTs: bigint, budget: RetryBudget, endsAtTs?: bigint): Promise<TxnFate> {
     const startTs = lock.lock_version;
     const known = this.fates.get(nameOf(lock));
     if (known !== undefined) return known;
@@ -92,7 +92,7 @@ export class LockResolver {
     let isForced = false;
     for (;;) {
       const isExpired = leftMs(lock, currentTs) <= 0;
-      const status = await this.status(lock, readTs, currentTs, { isExpired, isForced, mayLockAgain }, patience);
+      const status = await this.status(lock, readTs, currentTs, { isExpired, isForced, mayLockAgain }, budget);
       if (status === null) {
         // The primary is not written yet: its client is still working, or has died.
         if (isExpired) continue;
@@ -107,7 +107,7 @@ export class LockResolver {
       }
       const left = physicalOf(startTs) + status.lock_ttl - physicalOf(currentTs);
       if (primary !== null && primary.use_async_commit && !isForced && left <= 0) {
-        const fate = await this.fateOfAsyncCommit(primary, patience);
+        const fate = await this.fateOfAsyncCommit(primary, budget);
         if (fate !== null) return this.remember(lock, fate);
         // Some of it was written in two phases after all: the primary decides.
         isForced = true;
@@ -124,7 +124,7 @@ export class LockResolver {
     readTs: bigint,
     currentTs: bigint,
     options: { readonly isExpired: boolean; readonly isForced: boolean; readonly mayLockAgain: boolean },
-    patience: Patience,
+    budget: RetryBudget,
   ): Promise<kvrpcpb.CheckTxnStatusResponse | null> {
     const request = {
       primary_key: lock.primary_lock,
@@ -137,13 +137,13 @@ export class LockResolver {
       verify_is_primary: true,
     };
     for (;;) {
-      const region = await this.requests.regions.locate(lock.primary_lock, patience);
-      const answer = await this.requests.command(region, "CheckTxnStatus", request, patience);
+      const region = await this.requests.regions.locate(lock.primary_lock, budget);
+      const answer = await this.requests.command(region, "CheckTxnStatus", request, budget);
       if (answer === moved) continue;
       if (answer.error === null) return answer;
       if (answer.error.txn_not_found !== null) return null;
       if (answer.error.locked !== null) {
-        await patience.wait("lock", kvErrors.refused(["a transaction status check", "its primary is locked by another"]));
+        await budget.wait("lock", kvErrors.refused(["a transaction status check", "its primary is locked by another"]));
         continue;
       }
       // The lock names a key that is not its transaction's primary, so it is stale.
@@ -154,14 +154,14 @@ export class LockResolver {
   }
 
   /** Decides the outcome from the secondaries. Null if one of them was not locked for an async commit. */
-  private async fateOfAsyncCommit(primary: kvrpcpb.LockInfo, patience: Patience): Promise<TxnFate | null> {
+  private async fateOfAsyncCommit(primary: kvrpcpb.LockInfo, budget: RetryBudget): Promise<TxnFate | null> {
     let commitTs = primary.min_commit_ts;
     let isMissing = false;
     let recordedTs = 0n;
     let isMixed = false;
-    await this.inRegions(primary.secondaries, patience, async (region, keys) => {
+    await this.inRegions(primary.secondaries, budget, async (region, keys) => {
       const request = { keys, start_version: primary.lock_version };
-      const answer = await this.requests.command(region, "CheckSecondaryLocks", request, patience);
+      const answer = await this.requests.command(region, "CheckSecondaryLocks", request, budget);
       if (answer === moved) return keys;
       if (answer.error !== null) throw kvErrors.refused(["a secondary lock check", answer.error.abort || answer.error.retryable]);
       for (const lock of answer.locks) {
@@ -181,7 +181,7 @@ export class LockResolver {
   }
 
   /** Commits or rolls back locks of one transaction; its primary too when that waits for the decision. */
-  private async settle(locks: readonly kvrpcpb.LockInfo[], fate: TxnFate, patience: Patience): Promise<void> {
+  private async settle(locks: readonly kvrpcpb.LockInfo[], fate: TxnFate, budget: RetryBudget): Promise<void> {
     const [first] = locks;
     if (first === undefined) return;
     const pessimistic = locks.filter(({ lock_type }) => lock_type === "PessimisticLock");
@@ -190,7 +190,7 @@ export class LockResolver {
     for (const lock of others)
       for (const key of lock.use_async_commit ? [lock.primary_lock, ...lock.secondaries, lock.key] : [lock.key])
         keys.set(keyText(key), key);
-    await this.inRegions([...keys.values()], patience, async (region, group) => {
+    await this.inRegions([...keys.values()], budget, async (region, group) => {
       const answer = await this.requests.command(
         region,
         "ResolveLock",
@@ -200,7 +200,7 @@ export class LockResolver {
           // Only the locks that were met: resolving a whole region of a bulk load would take longer than a read may wait.
           keys: group,
         },
-        patience,
+        budget,
       );
       if (answer === moved) return group;
       if (answer.error !== null) throw kvErrors.refused(["the end of a transaction", answer.error.abort || answer.error.retryable]);
@@ -209,27 +209,27 @@ export class LockResolver {
     const forUpdateTs = pessimistic.reduce((latest, lock) => (lock.lock_for_update_ts > latest ? lock.lock_for_update_ts : latest), 0n);
     await this.inRegions(
       pessimistic.map(({ key }) => key),
-      patience,
+      budget,
       async (region, group) => {
         const request = { start_version: first.lock_version, for_update_ts: forUpdateTs, keys: group };
-        return (await this.requests.command(region, "PessimisticRollback", request, patience)) === moved ? group : [];
+        return (await this.requests.command(region, "PessimisticRollback", request, budget)) === moved ? group : [];
       },
     );
   }
 
-  private inRegions(keys: readonly Uint8Array[], patience: Patience, send: RegionWork<Uint8Array>["send"]): Promise<void> {
-    return sendByRegion(this.requests.regions, keys, patience, { ...batchedKeys, concurrencyMax: 8, send });
+  private inRegions(keys: readonly Uint8Array[], budget: RetryBudget, send: RegionWork<Uint8Array>["send"]): Promise<void> {
+    return sendByRegion(this.requests.regions, keys, budget, { ...batchedKeys, concurrencyMax: 8, send });
   }
 
   /** For garbage collection: settles all locks that are older than `safePoint`. Counts them. */
   async resolveAllBefore(safePoint: bigint): Promise<number> {
     let count = 0;
-    const patience = () => new Patience(this.world, "resolving old locks", 120_000, this.closing);
-    let waiting = patience();
+    const budget = () => new RetryBudget(this.world, "resolving old locks", 120_000, this.closing);
+    let waiting = budget();
     for (let from = new Uint8Array(0); ;) {
-      const region = await this.requests.regions.locate(from, patience());
+      const region = await this.requests.regions.locate(from, budget());
       const request = { max_version: safePoint, start_key: from, end_key: region.endKey, limit: scanMax };
-      const answer = await this.requests.command(region, "ScanLock", request, patience());
+      const answer = await this.requests.command(region, "ScanLock", request, budget());
       if (answer === moved) continue;
       const held = answer.error?.locked ?? null;
       if (held !== null) {
@@ -238,9 +238,9 @@ export class LockResolver {
         continue;
       }
       if (answer.error !== null) throw kvErrors.refused(["a scan of locks", answer.error.abort || answer.error.retryable]);
-      waiting = patience();
+      waiting = budget();
       for (const group of byTransaction(answer.locks))
-        await this.settle(group, await this.fateBefore(group[0] as kvrpcpb.LockInfo, patience()), patience());
+        await this.settle(group, await this.fateBefore(group[0] as kvrpcpb.LockInfo, budget()), budget());
       count += answer.locks.length;
       if (answer.locks.length >= scanMax) continue;
       if (region.endKey.length === 0) return count;
@@ -252,11 +252,11 @@ export class LockResolver {
    * Roll back even a live transaction, and record that. If only its lock were removed, it could lock again and write a result based on a
    * value that has since changed.
    */
-  private async fateBefore(lock: kvrpcpb.LockInfo, patience: Patience): Promise<TxnFate> {
+  private async fateBefore(lock: kvrpcpb.LockInfo, budget: RetryBudget): Promise<TxnFate> {
     for (;;) {
-      const fate = await this.fateOf(lock, 0n, patience, endOfTime);
+      const fate = await this.fateOf(lock, 0n, budget, endOfTime);
       if (fate.kind !== "alive") return fate;
-      await patience.wait("lock", kvErrors.lockWaitTimedOut([lock.key, lock.lock_version]), Math.min(fate.leftMs, 1000));
+      await budget.wait("lock", kvErrors.lockWaitTimedOut([lock.key, lock.lock_version]), Math.min(fate.leftMs, 1000));
     }
   }
 

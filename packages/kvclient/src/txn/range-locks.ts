@@ -7,10 +7,10 @@ import { forEachOf } from "../concurrency.ts";
 import { earlierEnd } from "../core/keys.ts";
 import type { CachedRegion } from "../core/region-index.ts";
 import { kvErrors } from "../errors.ts";
-import { Patience } from "../patience.ts";
 import type { ScanRange } from "../raw/raw-client.ts";
 import { batchesOf } from "../regions/by-region.ts";
 import { moved } from "../regions/region-requests.ts";
+import { RetryBudget } from "../retry-budget.ts";
 import type { CommitTools, LockWait } from "./committer.ts";
 import { aboutKey, keyError } from "./key-errors.ts";
 
@@ -100,11 +100,11 @@ export class RangeLocks {
 
   async #unlock(pieces: readonly Piece[]): Promise<void> {
     const { requests, world, closing } = this.#tools;
-    const patience = new Patience(world, "the release of range locks", releaseMs, closing);
+    const budget = new RetryBudget(world, "the release of range locks", releaseMs, closing);
     const request = { start_version: this.#holder.startTs, release: true };
     try {
-      await this.#inRegions(pieces, patience, requestsMax, async (region, inside) =>
-        (await requests.command(region, "LockRanges", request, patience, { timeoutMs: releaseMs })) === moved ? inside : [],
+      await this.#inRegions(pieces, budget, requestsMax, async (region, inside) =>
+        (await requests.command(region, "LockRanges", request, budget, { timeoutMs: releaseMs })) === moved ? inside : [],
       );
     } catch (error) {
       if (!closing.aborted) world.log.warn("cannot release range locks; they will expire", { error });
@@ -130,10 +130,10 @@ export class RangeLocks {
     const { requests } = this.#tools;
     const { startTs } = this.#holder;
     const { start } = pieces[0] as Piece;
-    const patience = this.#patience(relockWait);
+    const budget = this.#budget(relockWait);
     for (;;) {
-      const region = await requests.regions.locate(start, patience);
-      const answer = await requests.command(region, "LockRanges", { start_version: startTs, current_ts: ts }, patience);
+      const region = await requests.regions.locate(start, budget);
+      const answer = await requests.command(region, "LockRanges", { start_version: startTs, current_ts: ts }, budget);
       if (answer === moved) continue;
       if (answer.error !== null) throw keyError(answer.error, startTs);
       if (answer.token === token) return;
@@ -154,17 +154,17 @@ export class RangeLocks {
 
   /** One region after the other, in key order, so that two calls for the same ranges do not deadlock. The pieces have one mode. */
   #acquire(pieces: readonly Piece[], wait: LockWait, ts: bigint): Promise<void> {
-    const patience = this.#patience(wait);
-    return this.#inRegions(pieces, patience, 1, async (region, inside) => {
+    const budget = this.#budget(wait);
+    return this.#inRegions(pieces, budget, 1, async (region, inside) => {
       const batches = batchesOf(inside, ({ start, end }) => start.length + end.length);
       for (const [at, batch] of batches.entries())
-        if (!(await this.#acquireBatch(region, batch, wait, ts, patience))) return batches.slice(at).flat();
+        if (!(await this.#acquireBatch(region, batch, wait, ts, budget))) return batches.slice(at).flat();
       return [];
     });
   }
 
   /** False when the region moved. */
-  async #acquireBatch(region: CachedRegion, batch: readonly Piece[], wait: LockWait, ts: bigint, patience: Patience): Promise<boolean> {
+  async #acquireBatch(region: CachedRegion, batch: readonly Piece[], wait: LockWait, ts: bigint, budget: RetryBudget): Promise<boolean> {
     const { requests, resolver, world } = this.#tools;
     const { startTs } = this.#holder;
     const deadlineMs = world.clock.monotonicMs() + wait.waitMs;
@@ -179,7 +179,7 @@ export class RangeLocks {
         wait_left_ms: Math.max(Math.ceil(deadlineMs - world.clock.monotonicMs()), 0),
         weight: this.#holder.weight,
       };
-      const answer = await requests.command(region, "LockRanges", request, patience, { timeoutMs: requestMs });
+      const answer = await requests.command(region, "LockRanges", request, budget, { timeoutMs: requestMs });
       if (answer === moved) return false;
       const { error, token } = answer;
       if (error === null) {
@@ -189,13 +189,13 @@ export class RangeLocks {
       const { locked, conflict } = error;
       if (conflict !== null) throw aboutKey(conflict.key, kvErrors.rangeChanged([conflict.key, startTs]));
       if (locked === null) throw keyError(error, startTs);
-      if (!locked.is_range && (await resolver.resolve([locked], 0n, patience)).waitMs === 0) {
-        await resolver.resolveFollowing(locked, patience);
+      if (!locked.is_range && (await resolver.resolve([locked], 0n, budget)).waitMs === 0) {
+        await resolver.resolveFollowing(locked, budget);
         continue;
       }
       const cause = kvErrors.lockWaitTimedOut([locked.key, locked.lock_version]);
       if (world.clock.monotonicMs() >= deadlineMs) throw cause;
-      await patience.again(cause);
+      await budget.again(cause);
     }
   }
 
@@ -209,7 +209,7 @@ export class RangeLocks {
   /** Cuts the pieces at the boundaries of regions. `send` returns those to send again. */
   async #inRegions(
     pieces: readonly Piece[],
-    patience: Patience,
+    budget: RetryBudget,
     concurrencyMax: number,
     send: (region: CachedRegion, inside: readonly Piece[]) => Promise<readonly Piece[]>,
   ): Promise<void> {
@@ -218,7 +218,7 @@ export class RangeLocks {
     for (const { start: first, end, claim } of pieces) {
       for (let start: Uint8Array | null = first; start !== null;) {
         if (region === undefined || !isInRange(start, region.startKey, region.endKey))
-          region = await this.#tools.requests.regions.locate(start, patience);
+          region = await this.#tools.requests.regions.locate(start, budget);
         const inside = byRegion.get(region) ?? [];
         byRegion.set(region, inside);
         const cut = earlierEnd(end, region.endKey);
@@ -228,11 +228,11 @@ export class RangeLocks {
     }
     await forEachOf([...byRegion], concurrencyMax, async ([each, inside]) => {
       const again = await send(each, inside);
-      if (again.length > 0) await this.#inRegions(again, patience, concurrencyMax, send);
+      if (again.length > 0) await this.#inRegions(again, budget, concurrencyMax, send);
     });
   }
 
-  #patience({ waitMs, signal }: LockWait): Patience {
-    return new Patience(this.#tools.world, "a range lock", waitMs + 30_000, this.#tools.closing, signal);
+  #budget({ waitMs, signal }: LockWait): RetryBudget {
+    return new RetryBudget(this.#tools.world, "a range lock", waitMs + 30_000, this.#tools.closing, signal);
   }
 }

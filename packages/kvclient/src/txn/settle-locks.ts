@@ -1,6 +1,6 @@
 import type { kvrpcpb } from "@skein/kvproto";
-import type { Patience } from "../patience.ts";
 import { type Moved, moved } from "../regions/region-requests.ts";
+import type { RetryBudget } from "../retry-budget.ts";
 import { keyError } from "./key-errors.ts";
 
 /** What a store reads and writes to settle a lock. */
@@ -11,7 +11,7 @@ export const settledLockBytes = (key: Uint8Array): number => key.length + 256;
  * region has moved.
  */
 export async function untilSettled(
-  patience: Patience,
+  budget: RetryBudget,
   startTs: bigint,
   send: () => Promise<{ readonly error: kvrpcpb.KeyError | null } | Moved>,
 ): Promise<boolean> {
@@ -19,6 +19,6 @@ export async function untilSettled(
     const answer = await send();
     if (answer === moved) return false;
     if (answer.error === null || answer.error.abort === "") return true;
-    await patience.wait("store", keyError(answer.error, startTs));
+    await budget.wait("store", keyError(answer.error, startTs));
   }
 }

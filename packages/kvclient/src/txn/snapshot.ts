@@ -4,10 +4,10 @@ import { coprocessor, type kvrpcpb } from "@skein/kvproto";
 import { earlierEnd, laterKey, nextKey } from "../core/keys.ts";
 import { requireBytes } from "../core/require-bytes.ts";
 import { kvErrors } from "../errors.ts";
-import { Patience } from "../patience.ts";
 import type { KeyValue, ScanRange } from "../raw/raw-client.ts";
 import { batchedKeys, sendByRegion } from "../regions/by-region.ts";
 import { moved, type RegionRequests, type SendOptions } from "../regions/region-requests.ts";
+import { RetryBudget } from "../retry-budget.ts";
 import type { LockResolver } from "./lock-resolver.ts";
 
 export interface SnapshotScan extends ScanRange {
@@ -74,26 +74,26 @@ export class RegionSnapshot implements Snapshot {
 
   async get(key: Uint8Array): Promise<Uint8Array | null> {
     requireBytes(key);
-    const patience = this.patience("a get");
+    const budget = this.budget("a get");
     for (;;) {
-      const region = await this.requests.regions.locate(key, patience);
-      const answer = await this.requests.command(region, "Get", { key, version: this.timestamp }, patience, this.options());
+      const region = await this.requests.regions.locate(key, budget);
+      const answer = await this.requests.command(region, "Get", { key, version: this.timestamp }, budget, this.options());
       if (answer === moved) continue;
       if (answer.error === null) return answer.not_found ? null : answer.value;
-      await this.pass([answer.error], patience);
+      await this.pass([answer.error], budget);
     }
   }
 
   async batchGet(keys: readonly Uint8Array[]): Promise<readonly KeyValue[]> {
     for (const key of keys) requireBytes(key);
-    const patience = this.patience("a batch get");
+    const budget = this.budget("a batch get");
     const found = new Map<string, KeyValue>();
     const errors: kvrpcpb.KeyError[] = [];
-    await sendByRegion(this.requests.regions, keys, patience, {
+    await sendByRegion(this.requests.regions, keys, budget, {
       ...batchedKeys,
       send: async (region, part) => {
         const request = { keys: part, version: this.timestamp };
-        const answer = await this.requests.command(region, "BatchGet", request, patience, this.options());
+        const answer = await this.requests.command(region, "BatchGet", request, budget, this.options());
         if (answer === moved) return part;
         if (mayBeTooLarge(answer.error) && part.length > 1) {
           const middle = part.length >> 1;
@@ -116,7 +116,7 @@ export class RegionSnapshot implements Snapshot {
         return again;
       },
       afterRound: async () => {
-        if (errors.length > 0) await this.pass(errors.splice(0), patience);
+        if (errors.length > 0) await this.pass(errors.splice(0), budget);
       },
     });
     return keys.flatMap((key) => found.get(keyText(key)) ?? []);
@@ -135,9 +135,9 @@ export class RegionSnapshot implements Snapshot {
 
   /** The first pairs of a range that is not empty. They come from one region, so there may be none although the range has more. */
   async page(range: ScanRange, pairsMax: number, reverse: boolean, keysOnly = false): Promise<Page> {
-    const patience = this.patience("a scan");
+    const budget = this.budget("a scan");
     for (let limit = pairsMax; ;) {
-      const { region, inside, beyond } = await this.firstRegion(range, reverse, patience);
+      const { region, inside, beyond } = await this.firstRegion(range, reverse, budget);
       const request = {
         start_key: reverse ? inside.end : inside.start,
         end_key: reverse ? inside.start : inside.end,
@@ -146,15 +146,15 @@ export class RegionSnapshot implements Snapshot {
         key_only: keysOnly,
         reverse,
       };
-      const answer = await this.requests.command(region, "Scan", request, patience, this.options());
+      const answer = await this.requests.command(region, "Scan", request, budget, this.options());
       if (answer === moved) continue;
       const { error, pairs } = answer;
       if (mayBeTooLarge(error) && limit > 1) limit = Math.ceil(limit / 8);
-      else if (error !== null) await this.pass([error], patience);
+      else if (error !== null) await this.pass([error], budget);
       else if (pairs.some((pair) => pair.error !== null))
         await this.pass(
           pairs.flatMap((pair) => pair.error ?? []),
-          patience,
+          budget,
         );
       else {
         const last = pairs[limit - 1];
@@ -166,11 +166,11 @@ export class RegionSnapshot implements Snapshot {
 
   /** Has a store run an encoded scan task over the first part of a range. Null if it declines; `page` can read that part instead. */
   async compute(range: ScanRange, task: Uint8Array, reverse: boolean): Promise<ComputedPage | null> {
-    const patience = this.patience("a scan");
+    const budget = this.budget("a scan");
     for (;;) {
-      const { region, inside, beyond } = await this.firstRegion(range, reverse, patience);
+      const { region, inside, beyond } = await this.firstRegion(range, reverse, budget);
       const request = { tp: coprocessor.scanTaskType, data: task, start_ts: this.timestamp, ranges: [inside] };
-      const answer = await this.requests.command(region, "Coprocessor", request, patience, { ...this.options(), timeoutMs: computeMs });
+      const answer = await this.requests.command(region, "Coprocessor", request, budget, { ...this.options(), timeoutMs: computeMs });
       if (answer === moved) continue;
       if (answer.other_error !== "") return null;
       const done = answer.range;
@@ -183,9 +183,9 @@ export class RegionSnapshot implements Snapshot {
   }
 
   /** Divides a range at the boundary of the region where its scan begins. */
-  private async firstRegion({ start, end }: ScanRange, reverse: boolean, patience: Patience) {
+  private async firstRegion({ start, end }: ScanRange, reverse: boolean, budget: RetryBudget) {
     const { regions } = this.requests;
-    const region = reverse ? await regions.locateBefore(end, patience) : await regions.locate(start, patience);
+    const region = reverse ? await regions.locateBefore(end, budget) : await regions.locate(start, budget);
     const boundary = reverse ? region.startKey : region.endKey;
     return {
       region,
@@ -194,8 +194,8 @@ export class RegionSnapshot implements Snapshot {
     };
   }
 
-  private patience(what: string): Patience {
-    return new Patience(this.world, what, this.reads.patienceMs ?? 40_000, this.reads.signal, this.reads.interrupt);
+  private budget(what: string): RetryBudget {
+    return new RetryBudget(this.world, what, this.reads.patienceMs ?? 40_000, this.reads.signal, this.reads.interrupt);
   }
 
   private options(): SendOptions {
@@ -206,16 +206,16 @@ export class RegionSnapshot implements Snapshot {
   }
 
   /** Resolves or waits for the locks that blocked a read. */
-  private async pass(errors: readonly kvrpcpb.KeyError[], patience: Patience): Promise<void> {
+  private async pass(errors: readonly kvrpcpb.KeyError[], budget: RetryBudget): Promise<void> {
     const locks: kvrpcpb.LockInfo[] = [];
     for (const error of errors) {
       if (error.locked === null) throw refusalOf(error, this.timestamp);
       locks.push(error.locked);
     }
-    const { waitMs, passable } = await this.resolver.resolve(locks, this.timestamp, patience);
+    const { waitMs, passable } = await this.resolver.resolve(locks, this.timestamp, budget);
     for (const startTs of passable) this.passable.add(startTs);
     const first = locks[0];
-    if (waitMs > 0 && first !== undefined) await patience.wait("lockFast", kvErrors.lockWaitTimedOut([first.key, first.lock_version]));
+    if (waitMs > 0 && first !== undefined) await budget.wait("lockFast", kvErrors.lockWaitTimedOut([first.key, first.lock_version]));
   }
 }
 

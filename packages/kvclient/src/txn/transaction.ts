@@ -8,8 +8,8 @@ import { compareBytes, copyBytes, isInRange, keyText } from "@skein/base";
 import { type BufferLimits, defaultLimits, MemoryBuffer } from "../core/memory-buffer.ts";
 import { requireBytes } from "../core/require-bytes.ts";
 import { kvErrors } from "../errors.ts";
-import { eitherOf, Patience } from "../patience.ts";
 import type { KeyValue } from "../raw/raw-client.ts";
+import { eitherOf, RetryBudget } from "../retry-budget.ts";
 import type { CommitTools, Mutation } from "./committer.ts";
 import { Coordinator, type HeldLock } from "./coordinator.ts";
 import { RegionSnapshot, type SnapshotScan } from "./snapshot.ts";
@@ -182,7 +182,7 @@ export class KvTransaction implements Transaction {
     const run = this.coordinator.lock(keys, { waitMs: options.waitMs ?? 50_000, signal: this.signal });
     if (this.options.signal === undefined) return run;
     try {
-      await new Patience(this.tools.world, "a lock", 0, this.signal).race(run);
+      await new RetryBudget(this.tools.world, "a lock", 0, this.signal).race(run);
     } catch (error) {
       // A request waiting in a store may still get its lock, so release it in the background.
       if (this.signal.aborted) this.tools.background(run.catch(() => {}));

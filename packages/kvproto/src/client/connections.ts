@@ -8,7 +8,7 @@ export interface ConnectionOptions {
   readonly endpoints: readonly string[];
   readonly tls?: TlsFiles;
   /** How long a call looks for a leader before giving up. Default 15 000. */
-  readonly patienceMs?: number;
+  readonly retryTimeoutMs?: number;
   /** Per attempt. Default 3000. */
   readonly deadlineMs?: number;
 }
@@ -95,9 +95,9 @@ export class Connections implements Disposable {
     return await Promise.any(others.map(ask)).catch(() => null); // no other leader is known, and the current one may still respond
   }
 
-  /** Calls the leader, retrying across leader changes. Rejects with `unavailable` after `patienceMs`. */
+  /** Calls the leader, retrying across leader changes. Rejects with `unavailable` after `retryTimeoutMs`. */
   async run<T>(what: string, call: (client: RpcClient) => Promise<T>, signal?: AbortSignal): Promise<T> {
-    const patienceMs = this.options.patienceMs ?? 15_000;
+    const retryTimeoutMs = this.options.retryTimeoutMs ?? 15_000;
     const startMs = this.world.clock.monotonicMs();
     for (let backoffMs = firstBackoffMs; ; backoffMs = Math.min(backoffMs * 2, longestBackoffMs)) {
       signal?.throwIfAborted();
@@ -110,7 +110,7 @@ export class Connections implements Disposable {
         if (!isMatterOfLeader(error)) throw error;
         if (client !== null) this.lost(client);
         const waitedMs = this.world.clock.monotonicMs() - startMs;
-        if (waitedMs + backoffMs > patienceMs)
+        if (waitedMs + backoffMs > retryTimeoutMs)
           throw pdClientErrors.unavailable([what, this.addresses().join(", "), Math.round(waitedMs)], error);
         await this.pause(backoffMs, signal);
       }

@@ -146,7 +146,7 @@ describe("the leader", () => {
   });
 
   test("calls give up with a code when nobody answers", async () => {
-    const { pd, client } = await start({}, { patienceMs: 200 });
+    const { pd, client } = await start({}, { retryTimeoutMs: 200 });
     await pd.stop(0);
     await expect(client.allocId()).rejects.toMatchObject({ code: pdClientErrors.unavailable.code });
   });

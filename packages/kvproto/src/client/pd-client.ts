@@ -1,6 +1,6 @@
 /**
  * The placement driver as stores and clients use it. Calls go to the leader and follow it when it changes; each gives up with
- * `unavailable` when no leader answers for `patienceMs`.
+ * `unavailable` when no leader answers for `retryTimeoutMs`.
  */
 import type { TlsFiles, World } from "@skein/base";
 import { type Input, isRpcError, type RpcClient } from "@skein/rpc";
@@ -16,7 +16,7 @@ export interface PdClientOptions {
   readonly endpoints: readonly string[];
   readonly tls?: TlsFiles;
   /** How long a call looks for a leader before giving up. Default 15 000. */
-  readonly patienceMs?: number;
+  readonly retryTimeoutMs?: number;
   /** Per attempt. Default 3000. */
   readonly deadlineMs?: number;
 }

@@ -110,15 +110,15 @@ export async function startEtcdMember(world: World, options: EtcdMemberOptions):
       const running = child;
       if (running !== null) {
         running.kill("SIGTERM");
-        const patience = new AbortController();
+        const timeout = new AbortController();
         const isEnded = await Promise.race([
           running.exited.then(() => true),
-          world.clock.sleep(graceMs, patience.signal).then(
+          world.clock.sleep(graceMs, timeout.signal).then(
             () => false,
             () => true,
           ),
         ]);
-        patience.abort();
+        timeout.abort();
         // The shell's builtin: a minimal Debian has no kill program.
         if (!isEnded && pid !== null) await world.processes.run("sh", ["-c", `kill -KILL ${pid}`]);
       }

@@ -5,7 +5,7 @@
  *   check   those rows on both servers ──▶ equal rows leave, differences move towards confirmation
  */
 
-import { ownTurnOf, TaskGroup, type World } from "@skein/base";
+import { TaskGroup, type World, yieldInOrder } from "@skein/base";
 import { dmErrors } from "../errors.ts";
 import { isStructureChange } from "../target/target-errors.ts";
 import { type CatalogOptions, type Pairing, readCatalog } from "./catalog.ts";
@@ -127,7 +127,7 @@ export class LiveComparison {
       const ledger = this.#tables.get(id)?.ledger;
       for (const [key, action] of keys) {
         ledger?.change(key, action);
-        if (++count % turnKeysMax === 0) await ownTurnOf(this.#options.world.clock);
+        if (++count % turnKeysMax === 0) await yieldInOrder(this.#options.world.clock);
       }
     }
     for (const id of changes.whole) this.#tables.get(id)?.ledger.changeAll();

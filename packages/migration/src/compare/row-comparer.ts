@@ -1,6 +1,6 @@
 /** Compares what the servers hold now. Rows are read and compared here, so no server function can hide a difference. */
 
-import { ownTurnOf, TaskGroup } from "@skein/base";
+import { TaskGroup, yieldInOrder } from "@skein/base";
 import { type ByteString, MysqlServerError, parseTextRow } from "@skein/mysql";
 import { streamWhole } from "../copy/source/whole-values.ts";
 import { isStructureChange } from "../target/target-errors.ts";
@@ -204,7 +204,7 @@ export class RowComparer {
           visit(isVerbatim ? packet : imageOf(table, parseTextRow(bytes, start, end, columns.length, "latin1")), packet, origin);
         }
         // A fast server would otherwise keep the worker from its heartbeats.
-        await ownTurnOf(this.#servers.clock);
+        await yieldInOrder(this.#servers.clock);
       }
     };
     await using group = new TaskGroup(outer);

@@ -5,7 +5,7 @@
  * delivered, so the reader sees every event once and in order.
  */
 
-import { Backoff, ByteWriter, Channel, ownTurnOf, type World } from "@skein/base";
+import { Backoff, ByteWriter, Channel, type World, yieldInOrder } from "@skein/base";
 import type { MysqlEndpoint } from "../client/authenticate.ts";
 import { openSocketConnection, type SocketConnection } from "../client/connection.ts";
 import { MysqlConnectionError, MysqlServerError } from "../client/errors.ts";
@@ -280,7 +280,7 @@ export async function* openRawStream(
       turnBytes += batch.sizeBytes;
       if (turnBytes < turnBytesMax) continue;
       turnBytes = 0;
-      await ownTurnOf(world.clock);
+      await yieldInOrder(world.clock);
     }
   } finally {
     watch?.cancel();

@@ -48,7 +48,7 @@ export function createMemberHttp(world: World, options: MemberHttpOptions): Memb
         }
       };
       try {
-        return await (asked.method === undefined ? Promise.any(addresses.map(askOne)) : firstInTurn(addresses, askOne));
+        return await (asked.method === undefined ? Promise.any(addresses.map(askOne)) : firstToSucceed(addresses, askOne));
       } catch (error) {
         options.signal?.throwIfAborted();
         const failures: unknown[] = (error as AggregateError).errors;
@@ -60,7 +60,7 @@ export function createMemberHttp(world: World, options: MemberHttpOptions): Memb
   };
 }
 
-async function firstInTurn<T>(addresses: readonly string[], ask: (address: string) => Promise<T>): Promise<T> {
+async function firstToSucceed<T>(addresses: readonly string[], ask: (address: string) => Promise<T>): Promise<T> {
   const failures: unknown[] = [];
   for (const address of addresses) {
     try {

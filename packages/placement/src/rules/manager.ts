@@ -104,7 +104,7 @@ class StoredRules implements RuleManager {
 
   async change(make: (before: RuleSet, facts: ChangeFacts) => Changed): Promise<readonly string[]> {
     const services = this.#running();
-    const changed = await this.#inTurn(async () => {
+    const changed = await this.#exclusively(async () => {
       const before = this.#set;
       if (before === null) throw refusal(412, "placement rules feature is disabled");
       const made = asRefusal(() => make(before, this.facts()));
@@ -138,7 +138,7 @@ class StoredRules implements RuleManager {
       return;
     }
     if (!next.enablePlacementRules) return;
-    await this.#inTurn(async () => {
+    await this.#exclusively(async () => {
       if (!before.enablePlacementRules || this.#set === null) {
         this.#set = await this.#load(services, next);
         return;
@@ -271,7 +271,7 @@ class StoredRules implements RuleManager {
 
   async changeLabels(changes: ReadonlyMap<string, LabelRule | null>): Promise<void> {
     const services = this.#running();
-    await this.#inTurn(async () => {
+    await this.#exclusively(async () => {
       await this.#save(
         services,
         [...changes].map(([id, rule]) => ({
@@ -293,7 +293,7 @@ class StoredRules implements RuleManager {
     return this.#services;
   }
 
-  async #inTurn<T>(run: () => Promise<T>): Promise<T> {
+  async #exclusively<T>(run: () => Promise<T>): Promise<T> {
     using _held = await this.#turn.acquire();
     if (this.#isSaveOpen) await this.#read(this.#running());
     return await run();

@@ -4,8 +4,8 @@ import { initialSchedulerTypes, type SchedulerEntry } from "../server/config/cor
 import { refusal } from "../server/http-routes.ts";
 import type { Scheduler, SchedulerConfig, SchedulerDefinition } from "./core/schedulers/definition.ts";
 import { definitionNamed, definitionOfType } from "./core/schedulers/definitions.ts";
+import { createScheduler, evictedConfig, schedulerName } from "./core/schedulers/runs.ts";
 import { storesOf, withoutStore, withStore } from "./core/schedulers/store-ranges.ts";
-import { createScheduler, evictedConfig, schedulerName } from "./core/schedulers/turns.ts";
 import type { SchedulingState } from "./state.ts";
 
 const configKey = (name: string) => `scheduler_config/${name}`;

@@ -22,8 +22,8 @@ import { createHotCache } from "./core/hot-cache.ts";
 import { kindsText, stepText } from "./core/operator-text.ts";
 import type { Scheduler } from "./core/schedulers/definition.ts";
 import { type HotRegionConfig, hotRegionDefaults, hotRegionScheduler } from "./core/schedulers/hot-region.ts";
+import { isPaused, recordRun, runScheduler } from "./core/schedulers/runs.ts";
 import { createScatterer } from "./core/schedulers/scatter.ts";
-import { isPaused, noteTurn, runScheduler } from "./core/schedulers/turns.ts";
 import { createStoreLimits, type LimitScene, type LimitType, ratesOf, unlimitedRate } from "./core/store-limits.ts";
 import { createHotHistory, keepHotHistory } from "./hot-history.ts";
 import { routesOf } from "./routes/routes.ts";
@@ -356,10 +356,10 @@ function turn(state: State, nowMs: number): void {
       pauseEvicted(state, scheduler);
       let added = 0;
       for (const operators of result.operators) if (addAndPush(state, operators, nowMs)) added += 1;
-      noteTurn(scheduler, result, added, nowMs);
+      recordRun(scheduler, result, added, nowMs);
     } catch (error) {
       const areIdsAwaited = error instanceof IdsAwaited;
-      noteTurn(scheduler, { operators: [], summary: error instanceof Error ? error.message : String(error) }, 0, nowMs);
+      recordRun(scheduler, { operators: [], summary: error instanceof Error ? error.message : String(error) }, 0, nowMs);
       if (areIdsAwaited) scheduler.nextRunMs = nowMs + turnMs;
       // A failing scheduler backs off and shows the error in `scheduler describe`; the others continue.
       else services.log.error("a scheduler's turn failed", { scheduler: scheduler.name, error });

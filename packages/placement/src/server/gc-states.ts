@@ -40,7 +40,7 @@ export class GcStates {
 
   /** Returns the current safe point, which never decreases. */
   advance(safePoint: bigint): Promise<bigint> {
-    return this.#inTurn(async () => {
+    return this.#exclusively(async () => {
       const before = await this.safePoint();
       if (safePoint <= before) return before;
       await this.#metadata.put(safePointKey, safePoint.toString(16));
@@ -55,7 +55,7 @@ export class GcStates {
 
   /** Sets a service's safe point, or removes it if `ttlS` ≤ 0. Returns the service with the lowest one. */
   update(serviceId: string, ttlS: number, safePoint: bigint): Promise<ServiceSafePoint> {
-    return this.#inTurn(async () => {
+    return this.#exclusively(async () => {
       const nowS = Math.floor(this.#nowMs() / 1000);
       if (ttlS <= 0) {
         await this.#metadata.delete(servicePrefix + serviceId);
@@ -70,7 +70,7 @@ export class GcStates {
   }
 
   async remove(serviceId: string): Promise<void> {
-    await this.#inTurn(() => this.#metadata.delete(servicePrefix + serviceId));
+    await this.#exclusively(() => this.#metadata.delete(servicePrefix + serviceId));
   }
 
   async #least(nowS: number): Promise<ServiceSafePoint> {
@@ -99,7 +99,7 @@ export class GcStates {
     );
   }
 
-  #inTurn<T>(run: () => Promise<T>): Promise<T> {
+  #exclusively<T>(run: () => Promise<T>): Promise<T> {
     const result = this.#queue.then(run);
     this.#queue = result.catch(() => {});
     return result;

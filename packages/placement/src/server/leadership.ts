@@ -195,10 +195,10 @@ async function changed(
   signal: AbortSignal,
   waitMs: number | null,
 ): Promise<void> {
-  const patience = new AbortController();
-  const timer = waitMs === null ? null : world.clock.timer(waitMs, () => patience.abort());
+  const timeout = new AbortController();
+  const timer = waitMs === null ? null : world.clock.timer(waitMs, () => timeout.abort());
   try {
-    for await (const batch of store.watch({ prefix }, { fromRevision, signal: AbortSignal.any([signal, patience.signal]) })) {
+    for await (const batch of store.watch({ prefix }, { fromRevision, signal: AbortSignal.any([signal, timeout.signal]) })) {
       if (batch.events.length > 0) return;
     }
   } catch (error) {

@@ -81,12 +81,12 @@ export class Members {
 
   /** Waits up to `ms` for `holds`, looking at each change of the lead. */
   async until(holds: () => boolean, ms: number): Promise<boolean> {
-    const patience = { isOver: false };
+    const timeout = { isOver: false };
     const timer = this.#options.world.clock.timer(ms, () => {
-      patience.isOver = true;
+      timeout.isOver = true;
       this.#wake();
     });
-    while (!holds() && !patience.isOver) await this.#changed.promise;
+    while (!holds() && !timeout.isOver) await this.#changed.promise;
     timer.cancel();
     return holds();
   }

@@ -78,7 +78,7 @@ function start(place: { readonly name: string; readonly url: string; readonly pe
 }
 
 function clientOf(...of: readonly Member[]): PdClient {
-  const client = createPdClient(world, { endpoints: of.map(({ url }) => url), patienceMs: 60_000 });
+  const client = createPdClient(world, { endpoints: of.map(({ url }) => url), retryTimeoutMs: 60_000 });
   clients.push(client);
   return client;
 }

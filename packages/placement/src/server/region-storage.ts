@@ -3,7 +3,7 @@
  * heartbeats, so changes are gathered and written together, without a sync of their own.
  */
 import { DatabaseSync, type StatementSync } from "node:sqlite";
-import { type Logger, type Timer, turnOf, type World } from "@skein/base";
+import { type Logger, type Timer, type World, yieldToEventLoop } from "@skein/base";
 import { metapb, regionMessage } from "@skein/kvproto";
 import { RegionReader } from "../cluster/region-reader.ts";
 import type { RegionRecord } from "../cluster/region-record.ts";
@@ -85,7 +85,7 @@ class SqliteRegions implements RegionStorage {
           at = end;
         }
         last = found.last;
-        await turnOf(this.#world.clock);
+        await yieldToEventLoop(this.#world.clock);
         signal.throwIfAborted();
       }
     } catch (error) {

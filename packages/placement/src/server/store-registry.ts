@@ -78,7 +78,7 @@ export class StoreRegistry implements StoreAdmin {
 
   /** Throws `pdErrors`. */
   register(store: metapb.Store): Promise<void> {
-    return this.#inTurn(async () => {
+    return this.#exclusively(async () => {
       this.refuseBanned(store.id);
       const others = this.#pd.cluster.stores().map(({ meta }) => meta);
       const meta = putStore(others, storeOf(store), this.#rules());
@@ -106,7 +106,7 @@ export class StoreRegistry implements StoreAdmin {
   }
 
   remove(id: StoreId, isPhysicallyDestroyed: boolean): Promise<void> {
-    return this.#inTurn(async () => {
+    return this.#exclusively(async () => {
       const meta = removeStore(this.#pd.cluster.stores(), id, {
         isPhysicallyDestroyed,
         replicas: this.#pd.config.current.replication.maxReplicas,
@@ -118,7 +118,7 @@ export class StoreRegistry implements StoreAdmin {
   }
 
   up(id: StoreId): Promise<void> {
-    return this.#inTurn(async () => {
+    return this.#exclusively(async () => {
       const meta = upStore(this.#pd.cluster.stores(), id);
       if (meta === null) return;
       await this.#save(meta);
@@ -127,7 +127,7 @@ export class StoreRegistry implements StoreAdmin {
   }
 
   bury(id: StoreId, isForced: boolean): Promise<void> {
-    return this.#inTurn(async () => {
+    return this.#exclusively(async () => {
       const meta = buryStore(this.#pd.cluster.stores(), id, isForced, this.#pd.world.clock.nowMs());
       if (meta === null) return;
       await this.#save(meta);
@@ -136,7 +136,7 @@ export class StoreRegistry implements StoreAdmin {
   }
 
   setLabels(id: StoreId, labels: readonly Label[], isForced: boolean): Promise<void> {
-    return this.#inTurn(async () => {
+    return this.#exclusively(async () => {
       const meta = this.#pd.cluster.storeMeta(id);
       if (meta === null) throw pdErrors.invalidStoreId([id]);
       checkLabelForm(labels);
@@ -147,7 +147,7 @@ export class StoreRegistry implements StoreAdmin {
   }
 
   deleteLabel(id: StoreId, key: string): Promise<void> {
-    return this.#inTurn(async () => {
+    return this.#exclusively(async () => {
       const meta = this.#pd.cluster.storeMeta(id);
       if (meta === null) throw pdErrors.invalidStoreId([id]);
       const labels = meta.labels.filter((label) => label.key.toLowerCase() !== key.toLowerCase());
@@ -157,7 +157,7 @@ export class StoreRegistry implements StoreAdmin {
   }
 
   setWeight(id: StoreId, leader: number, region: number): Promise<void> {
-    return this.#inTurn(async () => {
+    return this.#exclusively(async () => {
       const meta = this.#pd.cluster.storeMeta(id);
       if (meta === null) throw pdErrors.storeNotFound([id]);
       await this.#pd.metadata.write([
@@ -170,7 +170,7 @@ export class StoreRegistry implements StoreAdmin {
   }
 
   removeTombstones(): Promise<void> {
-    return this.#inTurn(async () => {
+    return this.#exclusively(async () => {
       const failed: StoreId[] = [];
       for (const store of this.#pd.cluster.stores()) {
         if (store.meta.state !== "tombstone") continue;
@@ -207,7 +207,7 @@ export class StoreRegistry implements StoreAdmin {
 
   /** Ends the preparation of new stores, buries emptied ones and forgets old tombstones. */
   async advanceStates(signal: AbortSignal): Promise<void> {
-    await this.#inTurn(async () => {
+    await this.#exclusively(async () => {
       const stores = this.#pd.cluster.stores();
       const up = stores.filter(({ meta }) => meta.state === "up");
       const facts = {
@@ -232,7 +232,7 @@ export class StoreRegistry implements StoreAdmin {
     const nowMs = this.#pd.world.clock.nowMs();
     if (nowMs - (this.#persistedHeartbeatMs.get(id) ?? 0) <= persistHeartbeatMs) return;
     this.#persistedHeartbeatMs.set(id, nowMs);
-    void this.#inTurn(async () => {
+    void this.#exclusively(async () => {
       const meta = this.#pd.cluster.storeMeta(id);
       if (meta !== null) await this.#save(meta);
     }).catch((error: unknown) => this.#pd.log.warn("cannot save a store's heartbeat time", { store: id, error }));
@@ -243,7 +243,7 @@ export class StoreRegistry implements StoreAdmin {
     return { locationLabels: replication.locationLabels, strictlyMatchLabel: replication.strictlyMatchLabel, clusterVersion };
   }
 
-  #inTurn<T>(run: () => Promise<T>): Promise<T> {
+  #exclusively<T>(run: () => Promise<T>): Promise<T> {
     const result = this.#queue.then(run);
     this.#queue = result.catch(() => {});
     return result;

@@ -27,7 +27,7 @@ export function createIdAllocator(metadata: Metadata): ResettableIds {
   let window = new IdWindow();
   let heard = 0;
   let queue: Promise<unknown> = Promise.resolve();
-  const inTurn = <T>(run: () => Promise<T>): Promise<T> => {
+  const exclusively = <T>(run: () => Promise<T>): Promise<T> => {
     const result = queue.then(run);
     queue = result.catch(() => {});
     return result;
@@ -44,7 +44,7 @@ export function createIdAllocator(metadata: Metadata): ResettableIds {
     window.saved(start, end);
   };
   const allocMany = (count: number) =>
-    inTurn(async () => {
+    exclusively(async () => {
       if (window.remaining < count || heard > window.last) await extend(count);
       return window.take(count);
     });
@@ -54,7 +54,7 @@ export function createIdAllocator(metadata: Metadata): ResettableIds {
     drop: () => {
       window = new IdWindow();
     },
-    raise: (base) => inTurn(() => extend(1, base)),
+    raise: (base) => exclusively(() => extend(1, base)),
     heardOf: (id) => {
       if (id > heard && id <= heardMax) heard = id;
     },

@@ -77,9 +77,9 @@ async function openAsmClient({ world }: Tool, { host, port }: Address, token: st
       await connection.call("ping", {});
     }
   });
-  const turns = new Semaphore(openCallsMax);
+  const permits = new Semaphore(openCallsMax);
   const call: FileSession["call"] = async (name, request) => {
-    using _turn = await turns.acquire();
+    using _permit = await permits.acquire();
     return await connection.call(name, request);
   };
   const session = { clock: world.clock, disks, call, lost: tasks.signal };

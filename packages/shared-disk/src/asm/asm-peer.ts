@@ -14,7 +14,7 @@ const openCallsMax = 192;
 export class AsmPeer implements AsyncDisposable {
   readonly #world: World;
   readonly #tasks = new TaskGroup();
-  readonly #turns = new Semaphore(openCallsMax);
+  readonly #permits = new Semaphore(openCallsMax);
   readonly #lost: () => ReturnType<typeof asmErrors.connectionLost>;
   #line: { readonly connection: CssConnection<AnyCalls>; openChanges: number } | undefined;
   #heardMs: number;
@@ -41,7 +41,7 @@ export class AsmPeer implements AsyncDisposable {
 
   /** Throws `notReady` if the call was not sent, and `connectionLost` if its outcome is unknown. */
   async call(name: string, request: unknown): Promise<unknown> {
-    using _turn = await this.#turns.acquire();
+    using _permit = await this.#permits.acquire();
     const line = this.#line;
     if (line === undefined) throw asmErrors.notReady();
     if (isRepeatable(name)) return await line.connection.call(name, request);

@@ -16,7 +16,7 @@ export class CatalogStore {
   readonly #disks: DataDisks;
   readonly #saveRecord: (record: AsmRecord) => Promise<void>;
   readonly #catalogs = new Map<string, Catalog>();
-  readonly #turns = new Semaphore(1);
+  readonly #permits = new Semaphore(1);
   #record: AsmRecord;
   #isRecordSaved = false;
 
@@ -28,7 +28,7 @@ export class CatalogStore {
 
   /** Must be held for `mount`, `commit` and `drop`. */
   lock(): Promise<Disposable> {
-    return this.#turns.acquire();
+    return this.#permits.acquire();
   }
 
   /** Includes groups that only their disks know of, as after `init dcrdisk`. */

@@ -11,7 +11,7 @@ interface Watch {
   lateSinceMs?: number | undefined;
 }
 
-interface Patience {
+interface InspectionOptions {
   readonly waitsForData: boolean;
   readonly unknownMs: number;
   readonly isFirstLook: boolean;
@@ -53,7 +53,7 @@ async function look(
   tool: Tool,
   path: string,
   watch: Watch,
-  { waitsForData, unknownMs, isFirstLook }: Patience,
+  { waitsForData, unknownMs, isFirstLook }: InspectionOptions,
 ): Promise<FoundDisk | undefined> {
   const { clock } = tool.world;
   const isAwaited = waitsForData && watch.last?.label?.kind === "DATA";

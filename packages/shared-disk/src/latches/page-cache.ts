@@ -1,6 +1,6 @@
 /**
- * The pages that this node has latched. A latch stays until a peer asks for it. To get one, a node takes the page's turn from the
- * control node and asks every peer, which sends its copy once its redo is durable. A cache lasts until the next recovery.
+ * The pages that this node has latched. A latch stays until a peer asks for it. To get one, a node takes the page's transfer lock from
+ * the control node and asks every peer, which sends its copy once its redo is durable. A cache lasts until the next recovery.
  */
 import { type Clock, type Logger, Semaphore, TransientMap } from "@skein/base";
 import { Interrupted, type Mesh, type Procedure } from "../link/mesh.ts";
@@ -9,7 +9,7 @@ import { chainLink, type Page, unreadablePage } from "../pages/page.ts";
 import type { PageFile } from "../pages/page-file.ts";
 import { type Copy, decodeCopy, encodeCopies, readAheadPagesMax, splitCopies } from "./copies.ts";
 import type { RequestTimes } from "./core/request-times.ts";
-import { Turns } from "./core/turns.ts";
+import { TransferLocks } from "./core/transfer-locks.ts";
 
 export interface Frame {
   page: Page;
@@ -40,12 +40,12 @@ export interface CacheTools {
   readonly framesMax: number;
   readonly requests: Requests;
   readonly halt: (error: unknown) => void;
-  /** Waits for the page's turn, and then revokes the control node's latch. */
+  /** Waits for the page's transfer lock, and then revokes the control node's latch. */
   readonly claim: Procedure<Revocation, Uint8Array | null>;
   readonly revoke: Procedure<Revocation, Uint8Array | null>;
-  /** Asks a peer to share pages. The control node also gives the turns of those that are not busy. */
+  /** Asks a peer to share pages. The control node also grants the transfer locks of those that are not busy. */
   readonly share: Procedure<readonly number[], Uint8Array>;
-  readonly endTurns: Procedure<readonly number[], void>;
+  readonly unlockTransfers: Procedure<readonly number[], void>;
 }
 
 const noSequel: readonly number[] = [];
@@ -57,7 +57,7 @@ export class PageCache {
   readonly fetches = new TransientMap<number, Promise<unknown>>();
   isRetired = false;
   readonly #tools: CacheTools;
-  readonly #turns = new Turns<Claim & { readonly turn?: PromiseWithResolvers<void> }>();
+  readonly #locks = new TransferLocks<Claim & { readonly granted?: PromiseWithResolvers<void> }>();
   readonly #diskReads = new Semaphore(64);
   #hand = this.frames.entries();
 
@@ -72,7 +72,7 @@ export class PageCache {
   /** On the control node: the requests for latches that are under way. */
   get claims(): (Claim & { readonly page: number; readonly isServed: boolean })[] {
     const claims = [];
-    for (const [page, queue] of this.#turns.queues)
+    for (const [page, queue] of this.#locks.queues)
       for (const claim of queue) claims.push({ page, seqno: claim.seqno, isExclusive: claim.isExclusive, isServed: claim === queue[0] });
     return claims;
   }
@@ -122,14 +122,14 @@ export class PageCache {
     return hasCopy || frame.page === unreadablePage ? null : encodeCopies(this.#tools.file, [this.copyOf(id, frame)]);
   }
 
-  async takeTurn(id: number, { seqno, isExclusive }: Claim): Promise<undefined> {
+  async lockTransfer(id: number, { seqno, isExclusive }: Claim): Promise<undefined> {
     this.requireCurrent();
-    const turn = Promise.withResolvers<void>();
-    if (!this.#turns.take(id, { seqno, isExclusive, turn })) await turn.promise;
+    const granted = Promise.withResolvers<void>();
+    if (!this.#locks.take(id, { seqno, isExclusive, granted })) await granted.promise;
   }
 
-  endTurns(ids: readonly number[]): void {
-    for (const id of ids) this.#turns.end(id)?.turn?.resolve();
+  unlockTransfers(ids: readonly number[]): void {
+    for (const id of ids) this.#locks.end(id)?.granted?.resolve();
   }
 
   /** The next read may be luckier. */
@@ -155,15 +155,15 @@ export class PageCache {
 
   retire(): void {
     this.isRetired = true;
-    for (const { turn } of this.#turns.waiters()) turn?.reject(new Interrupted());
+    for (const { granted } of this.#locks.waiters()) granted?.reject(new Interrupted());
   }
 
   requireCurrent(): void {
     if (this.isRetired) throw new Interrupted();
   }
 
-  takeFreeTurn(id: number, seqno: number): boolean {
-    return this.#turns.isFree(id) && this.#turns.take(id, { seqno, isExclusive: false });
+  tryLockTransfer(id: number, seqno: number): boolean {
+    return this.#locks.isFree(id) && this.#locks.take(id, { seqno, isExclusive: false });
   }
 
   /** Undefined if the page is damaged. */
@@ -208,13 +208,13 @@ export class PageCache {
   }
 
   async #fetch(id: number, isExclusive: boolean): Promise<Frame> {
-    const { clock, mesh, claim, endTurns, revoke } = this.#tools;
+    const { clock, mesh, claim, unlockTransfers, revoke } = this.#tools;
     const { control } = mesh;
     const startMs = clock.monotonicMs();
-    // The own copy may be revoked while this waits for the turn, so the control node always sends its own.
+    // The own copy may be revoked while this waits for the lock, so the control node always sends its own.
     const first =
       control === mesh.seqno
-        ? await this.takeTurn(id, { seqno: control, isExclusive })
+        ? await this.lockTransfer(id, { seqno: control, isExclusive })
         : await claim.call(control, [id, isExclusive, false]);
     try {
       this.requireCurrent();
@@ -235,7 +235,7 @@ export class PageCache {
       this.count("latch", id, startMs);
       return frame;
     } finally {
-      if (!this.isRetired) endTurns.tell(control, [id]);
+      if (!this.isRetired) unlockTransfers.tell(control, [id]);
     }
   }
 }

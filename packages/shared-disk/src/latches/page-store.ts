@@ -61,7 +61,7 @@ export class PageStore {
       requests: this.requests,
       claim: mesh.define("claim", async (revocation: Revocation, from) => {
         const { cache } = this;
-        await cache.takeTurn(revocation[0], { seqno: from, isExclusive: revocation[1] });
+        await cache.lockTransfer(revocation[0], { seqno: from, isExclusive: revocation[1] });
         return surrender(cache, revocation, from);
       }),
       revoke: mesh.define("revoke", (revocation: Revocation, from) => surrender(this.cache, revocation, from)),
@@ -69,7 +69,7 @@ export class PageStore {
         beforeGrant(from);
         return this.#readAhead.share(ids, from, this.journal?.log.durableLsn ?? 0);
       }),
-      endTurns: mesh.define("endTurns", (ids: readonly number[]) => this.cache.endTurns(ids)),
+      unlockTransfers: mesh.define("unlockTransfers", (ids: readonly number[]) => this.cache.unlockTransfers(ids)),
     };
     this.cache = new PageCache(this.#tools);
     this.#readAhead = new ReadAhead(this.#tools, this.cache);

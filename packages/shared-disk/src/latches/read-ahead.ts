@@ -1,6 +1,6 @@
 /**
  * Read-ahead takes the steps of a fetch for many shared latches at once. It leaves out every page for which it would have to wait for a
- * turn, a pin or redo, so it cannot be part of a deadlock although it holds many turns.
+ * transfer lock, a pin or redo, so it cannot be part of a deadlock although it holds many transfer locks.
  */
 import { Semaphore } from "@skein/base";
 import { inParallel } from "../pages/files.ts";
@@ -48,7 +48,7 @@ export class ReadAhead {
     const offer = (id: number): Copy | Lack => {
       const frame = this.#cache.frames.get(id);
       if (frame !== undefined && isBusy(frame, durableLsn)) return "busy";
-      if (mesh.control === mesh.seqno && !this.#cache.takeFreeTurn(id, seqno)) return "busy";
+      if (mesh.control === mesh.seqno && !this.#cache.tryLockTransfer(id, seqno)) return "busy";
       if (frame === undefined) return "absent";
       frame.isExclusive = false;
       return this.#cache.copyOf(id, frame);
@@ -57,12 +57,12 @@ export class ReadAhead {
   }
 
   async #fetchAhead(ids: readonly number[]): Promise<void> {
-    const { clock, mesh, share, endTurns } = this.#tools;
+    const { clock, mesh, share, unlockTransfers } = this.#tools;
     const { control, seqno } = mesh;
     const startMs = clock.monotonicMs();
     const first =
       control === seqno
-        ? ids.map((id) => (this.#cache.takeFreeTurn(id, seqno) ? "absent" : "busy"))
+        ? ids.map((id) => (this.#cache.tryLockTransfer(id, seqno) ? "absent" : "busy"))
         : splitCopies(await share.call(control, ids));
     try {
       // Once one node has shared a page, no other holds it exclusively.
@@ -75,7 +75,7 @@ export class ReadAhead {
       });
     } finally {
       const taken = ids.filter((_, at) => first[at] !== "busy");
-      if (!this.#cache.isRetired) endTurns.tell(control, taken);
+      if (!this.#cache.isRetired) unlockTransfers.tell(control, taken);
       // Going round the whole cache would evict the pages of the very step that is waiting for these.
       this.#cache.trim(Math.min(evictionStepsMax * taken.length, this.#cache.frames.size >> 2));
     }

@@ -23,7 +23,7 @@ type Change = "order" | "autoRestart" | "startup";
 
 const allInactive = text("CSSM detected all EP inactive, the entire cluster may be faulty or the entire cluster has already exited");
 const pollMs = 100;
-const patienceMs = 1000;
+const timeoutMs = 1000;
 const electionMsMax = 10_000;
 /** Longer than any limit of CSS itself. */
 const commandMsMax = 20 * 60_000;
@@ -63,7 +63,7 @@ export class Monitor implements AsyncDisposable {
     for (;;) {
       const { promise, resolve } = Promise.withResolvers<CssStatus | undefined>();
       const askOthers = () => Promise.any(this.#askAll()).then((other) => (isAwaitingControl(other) ? undefined : other));
-      const timer = this.tool.world.clock.timer(patienceMs, () => resolve(askOthers().catch(() => undefined)));
+      const timer = this.tool.world.clock.timer(timeoutMs, () => resolve(askOthers().catch(() => undefined)));
       const status = await Promise.race([answer, promise]).finally(() => timer.cancel());
       if (status !== undefined) return status;
     }

@@ -1,4 +1,4 @@
-import { type Clock, turnOf } from "@skein/base";
+import { type Clock, yieldToEventLoop } from "@skein/base";
 import { packageBytes } from "./core/packages.ts";
 import type { LogRing } from "./log-ring.ts";
 
@@ -58,7 +58,7 @@ export class LogWriter {
 
   async #write(group: OpenPackage, previous: Promise<void>): Promise<void> {
     await previous;
-    await turnOf(this.#clock);
+    await yieldToEventLoop(this.#clock);
     if (this.#open === group) this.cut();
     await this.ring.write(this.durablePosition, group.records, group.bytes);
     this.durablePosition += packageBytes(group.bytes);

@@ -1,5 +1,5 @@
 /** A snapshot is an LSN that every node has reached: earlier commits are at or below it, and later ones above. */
-import { type Clock, TransientMap, turnOf } from "@skein/base";
+import { type Clock, TransientMap, yieldToEventLoop } from "@skein/base";
 import { engineErrors } from "@skein/sql";
 import type { PageStore } from "../latches/page-store.ts";
 import type { Mesh, Procedure } from "../link/mesh.ts";
@@ -83,7 +83,7 @@ export class Snapshots {
   }
 
   async #agree(): Promise<number> {
-    await turnOf(this.#clock);
+    await yieldToEventLoop(this.#clock);
     this.#nextRound = undefined;
     const own = this.#mesh.lsn;
     const lsns = await this.#lsns.gather(null);

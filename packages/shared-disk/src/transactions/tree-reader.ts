@@ -1,4 +1,4 @@
-import { turnOf } from "@skein/base";
+import { yieldToEventLoop } from "@skein/base";
 import { type KeyRange, type Pair, rangeBeyond, type Value } from "@skein/expression";
 import { limitPairs, type Overlay, overlaid, type PairOptions, type Reader, type ScanRequest, scanPairs, unlessHidden } from "@skein/sql";
 import { readAheadPagesMax } from "../latches/copies.ts";
@@ -94,7 +94,7 @@ export class TreeReader implements Reader {
 
   #pace(): Promise<void> | undefined {
     this.#view.signal?.throwIfAborted();
-    return ++this.#leafCount % leavesPerTurn === 0 ? turnOf(this.#tools.world.clock) : undefined;
+    return ++this.#leafCount % leavesPerTurn === 0 ? yieldToEventLoop(this.#tools.world.clock) : undefined;
   }
 }
 

@@ -1,4 +1,4 @@
-import { turnOf } from "@skein/base";
+import { yieldToEventLoop } from "@skein/base";
 import type { Row } from "@skein/expression";
 import type { SessionContext } from "../context/context.ts";
 import { executeErrors } from "./errors.ts";
@@ -26,7 +26,7 @@ export class Workspace {
     this.#turnEndsMs ??= nowMs + turnMsMax;
     if (nowMs < this.#turnEndsMs) return undefined;
     this.#turnEndsMs = undefined;
-    return turnOf(world.clock);
+    return yieldToEventLoop(world.clock);
   }
 }
 

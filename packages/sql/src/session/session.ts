@@ -1,4 +1,4 @@
-import { turnOf } from "@skein/base";
+import { yieldToEventLoop } from "@skein/base";
 import { decodeUtf8, type SqlError } from "@skein/expression";
 import type { Ast, ByteString } from "@skein/mysql";
 import type { OkResult } from "../context/result.ts";
@@ -86,7 +86,7 @@ export class Session implements AsyncDisposable {
     const state = this.#state;
     const { statistics, world } = state.service;
     const { statement } = request.statement.parsed;
-    if (++statistics.statements % statementsPerTurn === 0) await turnOf(world.clock);
+    if (++statistics.statements % statementsPerTurn === 0) await yieldToEventLoop(world.clock);
     this.#start(statement, request.text);
     try {
       const result = await dispatch(state, request, sink);

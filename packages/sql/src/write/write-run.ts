@@ -1,4 +1,4 @@
-import { turnOf } from "@skein/base";
+import { yieldToEventLoop } from "@skein/base";
 import { complain, type EvalContext, type Integer, type SqlError, type SqlType, type Value, zeroValue } from "@skein/expression";
 import type { Column, Table } from "../catalog/table.ts";
 import type { StatementContext } from "../context/context.ts";
@@ -73,7 +73,7 @@ export class WriteRun {
 
   /** Call between batches that need no I/O, so that other sessions, KILL and lease renewals get their turn. */
   async pause(): Promise<void> {
-    await turnOf(this.context.world.clock);
+    await yieldToEventLoop(this.context.world.clock);
     this.context.signal.throwIfAborted();
   }
 }

@@ -2,7 +2,7 @@
  * The engine on classic-level (LevelDB): one database, a family is the first byte of its keys, so that a batch over several
  * families is atomic and shares one write.
  */
-import { type Clock, compareBytes, type Disk, isInRange, turnOf } from "@skein/base";
+import { type Clock, compareBytes, type Disk, isInRange, yieldToEventLoop } from "@skein/base";
 import { ClassicLevel, type Iterator, type Snapshot } from "classic-level";
 import { joined, type KeyWrites, unpacked } from "./core/packed-writes.ts";
 import type {
@@ -302,7 +302,7 @@ class ClassicEngine extends ClassicReader implements Engine {
     if (mayTurn) await files.sync();
     this.#batch.clear();
     const all = joined(writes);
-    while (this.#addSome(all)) await turnOf(this.#clock);
+    while (this.#addSome(all)) await yieldToEventLoop(this.#clock);
     await this.#batch.write();
     if (mayTurn) await files.look(usedBytes);
   }

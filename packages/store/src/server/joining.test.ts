@@ -2,7 +2,7 @@ import { pdClientErrors } from "@skein/kvproto/client";
 import { Simulation } from "@skein/sim";
 import { expect, test } from "vitest";
 import { raftstoreErrors } from "../raftstore/errors.ts";
-import { type Claim, claimStore, keepClaim, patiently } from "./joining.ts";
+import { type Claim, claimStore, keepClaim, retryWhileUnavailable } from "./joining.ts";
 
 const never = new AbortController().signal;
 const away = () => Promise.reject(pdClientErrors.unavailable(["a store", "p:1", 15_000]));
@@ -14,14 +14,14 @@ test("a store waits for a late placement driver, up to the configured limit", as
   let isUp = false;
   clock.timer(180_000, () => (isUp = true));
   const ask = () => (isUp ? Promise.resolve("here") : away());
-  const patient = patiently({ clock, log }, { ms: Number.POSITIVE_INFINITY, pauseMs: 300, signal: never });
-  expect(await simulation.complete(patient(ask))).toBe("here");
+  const retry = retryWhileUnavailable({ clock, log }, { ms: Number.POSITIVE_INFINITY, pauseMs: 300, signal: never });
+  expect(await simulation.complete(retry(ask))).toBe("here");
   expect(clock.monotonicMs() - startMs).toBeLessThan(181_000);
   isUp = false;
-  const brief = patiently({ clock, log }, { ms: 3_000, pauseMs: 300, signal: never });
+  const brief = retryWhileUnavailable({ clock, log }, { ms: 3_000, pauseMs: 300, signal: never });
   await expect(simulation.complete(brief(ask))).rejects.toMatchObject({ code: 71901 });
   const ending = new AbortController();
-  const ended = patiently({ clock, log }, { ms: Number.POSITIVE_INFINITY, pauseMs: 300, signal: ending.signal })(ask);
+  const ended = retryWhileUnavailable({ clock, log }, { ms: Number.POSITIVE_INFINITY, pauseMs: 300, signal: ending.signal })(ask);
   clock.timer(1_000, () => ending.abort());
   await expect(simulation.complete(ended)).rejects.toMatchObject({ name: "AbortError" });
 });
@@ -48,10 +48,10 @@ async function claim(there: (ms: number) => Known | "none" | null, openMs = 0, o
       ? null
       : ({ id: 4, state: "up", address: "a:1", startTimestampS: 7, lastHeartbeatMs: 1_000, ...known } as never);
   };
-  const patient = patiently({ clock, log }, { ms: Number.POSITIVE_INFINITY, pauseMs: 300, signal: never });
+  const retry = retryWhileUnavailable({ clock, log }, { ms: Number.POSITIVE_INFINITY, pauseMs: 300, signal: never });
   const claimed = async () => {
     const mine: Claim = { storeId: 4, address: "b:1", heartbeatMs, folderAge: 5, whoAnswers: async () => null, ...own };
-    const check = await claimStore({ clock, log }, { getStore }, mine, { patient, signal: never });
+    const check = await claimStore({ clock, log }, { getStore }, mine, { retry, signal: never });
     const seconds = Math.round((clock.monotonicMs() - startMs) / 1000);
     await clock.sleep(openMs, never);
     await check();

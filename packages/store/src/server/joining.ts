@@ -20,7 +20,7 @@ import { type PdClient, pdClientErrors } from "@skein/kvproto/client";
 import { raftstoreErrors } from "../raftstore/errors.ts";
 import type { PdLink } from "../raftstore/pd-link.ts";
 
-export interface Patience {
+export interface RetryOptions {
   /** How long to keep trying; may be infinite. */
   readonly ms: number;
   /** The pause between attempts, each of which has its own timeout. */
@@ -31,10 +31,10 @@ export interface Patience {
 /** When to log that the store is waiting, which is long before an attempt times out. */
 const noticeMs = 2_000;
 
-export type Patient = <T>(ask: () => Promise<T>) => Promise<T>;
+export type Retry = <T>(ask: () => Promise<T>) => Promise<T>;
 
-/** Asks until the placement driver answers. Rejects with what it answers, `unavailable` when patience ends, or the signal's reason. */
-export function patiently({ clock, log }: Pick<World, "clock" | "log">, { ms, pauseMs, signal }: Patience): Patient {
+/** Asks until the placement driver answers. Rejects with what it answers, `unavailable` on timeout, or the signal's reason. */
+export function retryWhileUnavailable({ clock, log }: Pick<World, "clock" | "log">, { ms, pauseMs, signal }: RetryOptions): Retry {
   const sinceMs = clock.monotonicMs();
   return async (ask) => {
     const soon = clock.timer(noticeMs, () => log.warn("waiting for a placement driver to respond"));
@@ -56,13 +56,13 @@ export function patiently({ clock, log }: Pick<World, "clock" | "log">, { ms, pa
 }
 
 /** Retries the calls made while a store opens; other calls pass through. */
-export function patientLink(link: PdLink, patient: Patient): PdLink {
+export function retryingLink(link: PdLink, retry: Retry): PdLink {
   return {
     ...link,
-    clusterId: () => patient(() => link.clusterId()),
-    allocId: () => patient(() => link.allocId()),
-    isBootstrapped: () => patient(() => link.isBootstrapped()),
-    bootstrap: (storeId, region) => patient(() => link.bootstrap(storeId, region)),
+    clusterId: () => retry(() => link.clusterId()),
+    allocId: () => retry(() => link.allocId()),
+    isBootstrapped: () => retry(() => link.isBootstrapped()),
+    bootstrap: (storeId, region) => retry(() => link.bootstrap(storeId, region)),
   };
 }
 
@@ -105,7 +105,7 @@ export async function claimStore(
   { clock, log }: Pick<World, "clock" | "log">,
   pd: Pick<PdClient, "getStore">,
   claim: Claim,
-  { patient, signal }: { readonly patient: Patient; readonly signal: AbortSignal },
+  { retry, signal }: { readonly retry: Retry; readonly signal: AbortSignal },
 ): Promise<Claimed> {
   const { storeId, address } = claim;
   const silenceMs = claim.heartbeatMs * silentIntervals;
@@ -128,7 +128,7 @@ export async function claimStore(
   let sinceMs = 0;
   let answeredAtMs = 0;
   for (;;) {
-    const there = await patient(() => look(pd, storeId));
+    const there = await retry(() => look(pd, storeId));
     const nowMs = clock.monotonicMs();
     if (there === null) break;
     if (isOurs(there)) {
@@ -152,7 +152,7 @@ export async function claimStore(
     await clock.sleep(Math.min(lookMs, leftMs), signal);
   }
   return async () => {
-    const there = await patient(() => look(pd, storeId));
+    const there = await retry(() => look(pd, storeId));
     if (there !== null && !isOurs(there) && (before === null || isAnother(there, before))) throw foreign(there.address);
     return ageOf(there);
   };

@@ -9,14 +9,14 @@ import { explainTombstone } from "../raftstore/pd-link.ts";
 import type { RaftStore } from "../raftstore/raft-store.ts";
 import { askWho } from "../raftstore/transport/ask-who.ts";
 import type { ServerConfig } from "./config.ts";
-import { type Claimed, claimStore, keepClaim, type Patient } from "./joining.ts";
+import { type Claimed, claimStore, keepClaim, type Retry } from "./joining.ts";
 import { storeVersion } from "./version.ts";
 
 export interface RegistrationOptions {
   readonly config: ServerConfig;
   readonly engine: Engine;
   readonly pd: PdClient;
-  readonly patient: Patient;
+  readonly retry: Retry;
   readonly startTimeS: number;
   /** The ports that the store listens on; 0 until it does. */
   readonly ports: () => { readonly client: number; readonly status: number };
@@ -35,7 +35,7 @@ export interface Registration {
 }
 
 export function createRegistration(world: World, options: RegistrationOptions): Registration {
-  const { config, engine, pd, patient, startTimeS, ports, tls } = options;
+  const { config, engine, pd, retry, startTimeS, ports, tls } = options;
   const withTls = tls === undefined ? {} : { tls };
   const age = new FolderAge(engine);
   const heartbeatMs = config.integer("raftstore.pd-store-heartbeat-tick-interval");
@@ -73,11 +73,11 @@ export function createRegistration(world: World, options: RegistrationOptions): 
         mayBeOlder: config.flag("storage.accept-older-data"),
         whoAnswers: () => askWho(world, { address, clusterId, ...withTls }),
       };
-      claimed = await claimStore(world, pd, claim, { patient, signal: options.signal });
+      claimed = await claimStore(world, pd, claim, { retry, signal: options.signal });
     },
     async register(storeId) {
       await age.overtake((await claimed?.()) ?? 0);
-      await patient(() => pd.putStore(metaOf(storeId))).catch(explainTombstone(storeId));
+      await retry(() => pd.putStore(metaOf(storeId))).catch(explainTombstone(storeId));
     },
     keep(store, end, signal) {
       const claim = {

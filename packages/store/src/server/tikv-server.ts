@@ -27,7 +27,7 @@ import { startBackgroundJobs } from "./background-jobs.ts";
 import { type ServerConfig, splitAddress } from "./config.ts";
 import { explainDenied, openDataDir } from "./data-dir.ts";
 import { connectDetector } from "./detector-line.ts";
-import { patientLink, patiently } from "./joining.ts";
+import { retryingLink, retryWhileUnavailable } from "./joining.ts";
 import { handOver } from "./leaders.ts";
 import { metricsOf, type ProcessFacts, statusPagesOf } from "./monitoring.ts";
 import { raftOptionsOf } from "./raft-options.ts";
@@ -83,12 +83,16 @@ export async function startTikvServer(
   let ports = { client: 0, status: 0 };
   const tries = config.integer("pd.retry-max-count");
   const pauseMs = config.integer("pd.retry-interval");
-  const patient = patiently(world, { ms: tries < 0 ? Number.POSITIVE_INFINITY : tries * pauseMs, pauseMs, signal: ending.signal });
+  const retry = retryWhileUnavailable(world, {
+    ms: tries < 0 ? Number.POSITIVE_INFINITY : tries * pauseMs,
+    pauseMs,
+    signal: ending.signal,
+  });
   const registration = createRegistration(world, {
     config,
     engine: folder.engine,
     pd,
-    patient,
+    retry,
     startTimeS,
     ports: () => ports,
     ...withTls,
@@ -109,7 +113,7 @@ export async function startTikvServer(
     new RaftStore(world, {
       engine: folder.engine,
       folder: folder.raftFolder,
-      pd: patientLink(link, patient),
+      pd: retryingLink(link, retry),
       transport,
       options: raftOptionsOf(config),
       repairDamagedLog: config.flag("raftstore.repair-damaged-log"),
@@ -187,7 +191,7 @@ export async function startTikvServer(
   ports = { client: server.port, status: status?.port ?? 0 };
 
   phase = "starting; waiting for a placement driver";
-  const clusterId = await patient(() => link.clusterId());
+  const clusterId = await retry(() => link.clusterId());
   await registration.claim(clusterId);
   phase = "it starts";
   await store.open().catch((error: unknown) => {

@@ -106,7 +106,7 @@ describe("a pessimistic lock that meets another", () => {
     expect((await next).errors ?? []).toEqual([]);
   });
 
-  test("is answered with the lock when its patience ends, at once when it has none, and after the store's limit", async () => {
+  test("is answered with the lock when its timeout ends, at once when it has none, and after the store's limit", async () => {
     const { simulation, clock, lock } = start();
     await lock("k", 1n);
     const began = clock.nowMs();

@@ -13,7 +13,7 @@ export type WaitEnd =
   { readonly kind: "released" } | { readonly kind: "timeout" } | { readonly kind: "deadlock"; readonly deadlock: Deadlock };
 
 /** Who waits, and until when by the monotonic clock. */
-export interface Patience {
+export interface WaitOptions {
   readonly txn: bigint;
   readonly weight: number;
   /** Of this call. */
@@ -73,14 +73,14 @@ export class LockWaits {
   }
 
   /** A call that asks for 0 waits as long as the store allows, and one that asks for less does not wait. */
-  patience(request: { start_version: bigint; weight: number; wait_left_ms: number }, askedMs: number, signal?: AbortSignal): Patience {
+  optionsOf(request: { start_version: bigint; weight: number; wait_left_ms: number }, askedMs: number, signal?: AbortSignal): WaitOptions {
     const nowMs = this.#clock.monotonicMs();
     const deadlineMs = nowMs + Math.min(askedMs || Infinity, this.#waitMsMax);
     return { txn: request.start_version, weight: request.weight, deadlineMs, clientDeadlineMs: nowMs + request.wait_left_ms, signal };
   }
 
   /** Joins the queue of a key. */
-  begin(key: Uint8Array, awaited: Omit<WaitEdge, "txn" | "weight">, { txn, weight, deadlineMs, signal }: Patience): Waiting {
+  begin(key: Uint8Array, awaited: Omit<WaitEdge, "txn" | "weight">, { txn, weight, deadlineMs, signal }: WaitOptions): Waiting {
     const waitMs = deadlineMs - this.#clock.monotonicMs();
     return waitMs > 0 ? this.wait(key, { ...awaited, txn, weight }, waitMs, signal) : null;
   }

@@ -6,7 +6,7 @@ import type { ConcurrencyManager } from "./concurrency.ts";
 import { abort, type KeyError, type KeyState, newestChange } from "./core/key-state.ts";
 import { lockKey, unlockKey } from "./core/pessimistic.ts";
 import { type Answer, type KeyCommands, keysOf, nothing } from "./key-commands.ts";
-import { hashOf, type LockWaits, type Patience, type Tried } from "./lock-wait.ts";
+import { hashOf, type LockWaits, type Tried, type WaitOptions } from "./lock-wait.ts";
 import { invalidTimestamp, type Present } from "./present.ts";
 import type { RangeLocking } from "./range-locking.ts";
 import { after, loadVersionsOf, valueOf } from "./reader.ts";
@@ -31,9 +31,9 @@ export class PessimisticLocks {
 
   lock(request: kvrpcpb.PessimisticLockRequest, context: RegionContext): Promise<Locked> {
     const { waits } = this.#options;
-    const patience = waits.patience(request, request.wait_timeout, context.signal);
+    const waitOptions = waits.optionsOf(request, request.wait_timeout, context.signal);
     return waits.retry(
-      (hasWaited) => this.#tryLock(request, context, hasWaited, patience),
+      (hasWaited) => this.#tryLock(request, context, hasWaited, waitOptions),
       (error) => ({ errors: [error] }),
     );
   }
@@ -42,7 +42,7 @@ export class PessimisticLocks {
     request: kvrpcpb.PessimisticLockRequest,
     context: RegionContext,
     hasWaited: boolean,
-    patience: Patience,
+    waitOptions: WaitOptions,
   ): Promise<Tried<Locked>> {
     const { waits, ranges } = this.#options;
     const { start_version: startTs, for_update_ts: forUpdateTs } = request;
@@ -60,7 +60,7 @@ export class PessimisticLocks {
       isForced ? { errors: [error], results: [{ type: "LockResultFailed" }] } : { errors: [error] };
     return this.#commands.run(context, request.mutations, async (acting, states): Promise<Tried<Locked>> => {
       const isNew = ({ lock }: KeyState) => lock?.startTs !== startTs;
-      const blocked = ranges.isIdle ? null : ranges.admit(startTs, states.filter(isNew), patience);
+      const blocked = ranges.isIdle ? null : ranges.admit(startTs, states.filter(isNew), waitOptions);
       if (blocked !== null) return { answer: failure(blocked.error), waiting: blocked.waiting };
       const hint = ranges.isUsedIn(acting.region) ? { has_range_locks: true } : undefined;
       const { reader } = acting;
@@ -103,7 +103,7 @@ export class PessimisticLocks {
         const awaited = { waitFor: outcome.lock.startTs, key: state.userKey, keyHash: hashOf(state.key) };
         // Join the queue before anyone can release the lock.
         acting.afterwards(() => {
-          tried.waiting = waits.begin(state.key, awaited, patience);
+          tried.waiting = waits.begin(state.key, awaited, waitOptions);
         });
         return tried;
       }

@@ -27,7 +27,7 @@ import { isVersionKey, keyOfVersion, maxTs, timestampOf } from "./core/keys.ts";
 import { newerError } from "./core/read.ts";
 import { decodeWrite } from "./core/records.ts";
 import { type Answer, type KeyCommands, keysOf } from "./key-commands.ts";
-import { type Blocked, hashOf, type LockWaits, type Patience, type Tried } from "./lock-wait.ts";
+import { type Blocked, hashOf, type LockWaits, type Tried, type WaitOptions } from "./lock-wait.ts";
 import { invalidTimestamp, type Present } from "./present.ts";
 import { encodedRange, endsBeyond } from "./ranges.ts";
 import { lockOf } from "./reader.ts";
@@ -93,7 +93,7 @@ export class RangeLocking {
   }
 
   /** Call under the latches of keys that a transaction is about to lock or write. Null if it may. */
-  admit(startTs: bigint, states: readonly KeyState[], patience: Patience): Blocked | null {
+  admit(startTs: bigint, states: readonly KeyState[], waitOptions: WaitOptions): Blocked | null {
     if (states.length === 0) return null;
     const request = { owner: startTs, mode: "write", ranges: states.map(({ name }) => rangeOfKey(name)) } as const;
     const rival = this.#table.rivals(request).next().value;
@@ -105,9 +105,9 @@ export class RangeLocking {
     }
     const { userKey } = states.find(({ name }) => rival === undefined || name === rival.overlap.start) as KeyState;
     const place = this.#enter(request);
-    const blocked = this.#waitFor(txn, ahead, userKey, patience);
-    if (blocked.waiting === null) this.#leave(place, patience);
-    else void blocked.waiting.then(({ kind }) => (kind === "deadlock" ? this.#remove(place) : this.#leave(place, patience)));
+    const blocked = this.#waitFor(txn, ahead, userKey, waitOptions);
+    if (blocked.waiting === null) this.#leave(place, waitOptions);
+    else void blocked.waiting.then(({ kind }) => (kind === "deadlock" ? this.#remove(place) : this.#leave(place, waitOptions)));
     return blocked;
   }
 
@@ -144,14 +144,14 @@ export class RangeLocking {
     }
     const ranges = request.ranges.map(({ start_key, end_key }) => textOf(encodedRange(start_key, end_key)));
     if (ranges.some(({ start, end }) => start >= end)) return { error: abort("a range to lock is empty") };
-    const patience = waits.patience(request, request.wait_left_ms || -1, context.signal);
+    const waitOptions = waits.optionsOf(request, request.wait_left_ms || -1, context.signal);
     const place = this.#enter({ owner: startTs, mode: request.exclusive ? "exclusive" : "shared", ranges });
     try {
       const answer = await waits.retry(
-        () => this.#tryLock(request, place, patience, context),
+        () => this.#tryLock(request, place, waitOptions, context),
         (error) => ({ error }),
       );
-      if (answer.error?.locked) this.#leave(place, patience);
+      if (answer.error?.locked) this.#leave(place, waitOptions);
       else this.#remove(place);
       return answer;
     } catch (error) {
@@ -160,13 +160,18 @@ export class RangeLocking {
     }
   }
 
-  async #tryLock(request: kvrpcpb.LockRangesRequest, place: Place, patience: Patience, context: RegionContext): Promise<Tried<Locked>> {
+  async #tryLock(
+    request: kvrpcpb.LockRangesRequest,
+    place: Place,
+    waitOptions: WaitOptions,
+    context: RegionContext,
+  ): Promise<Tried<Locked>> {
     const { kv, scheduler } = this.#options;
     const firstKey = (request.ranges[0] as kvrpcpb.LockedRange).start_key;
     for (;;) {
       context.signal?.throwIfAborted();
       const ahead = this.#table.ahead(place);
-      if (ahead !== undefined) return refusal(this.#waitFor(ahead.owner, ahead, firstKey, patience));
+      if (ahead !== undefined) return refusal(this.#waitFor(ahead.owner, ahead, firstKey, waitOptions));
       // Writes that were admitted before now are in the snapshot, and later ones set the flag.
       place.isPassed = false;
       await scheduler.drained(place.ranges);
@@ -174,12 +179,12 @@ export class RangeLocking {
       const ranges = place.ranges.map((range) => within(snapshot.region, range));
       const rival = await this.#rivalWithRow(place, snapshot.reader);
       if (rival !== undefined) {
-        if (this.#leases.has(rival)) return refusal(this.#waitFor(rival, undefined, firstKey, patience));
+        if (this.#leases.has(rival)) return refusal(this.#waitFor(rival, undefined, firstKey, waitOptions));
         continue;
       }
       const lockedKey = (await firstLockedKey(snapshot.reader, ranges, place.owner)) ?? this.#lockWithDependentsIn(place, snapshot);
       if (lockedKey !== undefined) {
-        const blocked = await this.#waitForKey(lockedKey, patience, context);
+        const blocked = await this.#waitForKey(lockedKey, waitOptions, context);
         if (blocked !== null) return refusal(blocked);
         continue;
       }
@@ -218,21 +223,21 @@ export class RangeLocking {
   }
 
   /** Null if the lock is gone. The latch keeps it from being released before the wait has begun. */
-  #waitForKey(userKey: Uint8Array, patience: Patience, context: RegionContext): Promise<Blocked | null> {
+  #waitForKey(userKey: Uint8Array, waitOptions: WaitOptions, context: RegionContext): Promise<Blocked | null> {
     return this.#commands.run(context, keysOf([userKey]), (_, states) => {
       const state = states[0] as KeyState;
-      if (state.lock === null || state.lock.startTs === patience.txn) return null;
+      if (state.lock === null || state.lock.startTs === waitOptions.txn) return null;
       const awaited = { waitFor: state.lock.startTs, key: userKey, keyHash: hashOf(state.key) };
-      return { error: lockedError(state, state.lock), waiting: this.#options.waits.begin(state.key, awaited, patience) };
+      return { error: lockedError(state, state.lock), waiting: this.#options.waits.begin(state.key, awaited, waitOptions) };
     });
   }
 
   /** Waits for a transaction's range locks, or for its request in the queue. */
-  #waitFor(txn: bigint, request: RangeRequest<bigint> | undefined, key: Uint8Array, patience: Patience): Blocked {
+  #waitFor(txn: bigint, request: RangeRequest<bigint> | undefined, key: Uint8Array, waitOptions: WaitOptions): Blocked {
     const line = lineOf(request === undefined ? String(txn) : nameOf(request));
     return {
       error: { locked: { key, primary_lock: key, lock_version: txn, lock_ttl: shownTtlMs, lock_type: "PessimisticLock", is_range: true } },
-      waiting: this.#options.waits.begin(line, { waitFor: txn, key, keyHash: hashOf(key) }, patience),
+      waiting: this.#options.waits.begin(line, { waitFor: txn, key, keyHash: hashOf(key) }, waitOptions),
     };
   }
 
@@ -262,7 +267,7 @@ export class RangeLocking {
       .find((place) => place.owner === request.owner && place.expiry !== null && nameOf(place) === nameOf(request));
   }
 
-  #leave(place: Place, { clientDeadlineMs }: Patience): void {
+  #leave(place: Place, { clientDeadlineMs }: WaitOptions): void {
     const { clock } = this.#options;
     const leftMs = Math.min(clientDeadlineMs - clock.monotonicMs(), nextCallMsMax);
     if (leftMs > 0) place.expiry = clock.timer(leftMs, () => this.#remove(place));

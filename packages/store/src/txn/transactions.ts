@@ -11,7 +11,7 @@ import { needsVersions, prewrite } from "./core/prewrite.ts";
 import type { ReadOptions } from "./core/read.ts";
 import { checkSecondary, checkStatus, commitKey, heartBeat, rollBackKey, rollbackError } from "./core/settle.ts";
 import { type Answer, KeyCommands, keysOf, nothing } from "./key-commands.ts";
-import { type DeadlockDetector, LockWaits, type Patience, type Tried } from "./lock-wait.ts";
+import { type DeadlockDetector, LockWaits, type Tried, type WaitOptions } from "./lock-wait.ts";
 import { PessimisticLocks } from "./pessimistic-locks.ts";
 import { invalidTimestamp, Present } from "./present.ts";
 import { RangeLocking } from "./range-locking.ts";
@@ -221,14 +221,14 @@ export class Transactions {
   // ── commits ──
 
   prewrite(request: kvrpcpb.PrewriteRequest, context: RegionContext): Promise<Prewritten> {
-    const patience = this.waits.patience(request, request.wait_left_ms || -1, context.signal);
+    const waitOptions = this.waits.optionsOf(request, request.wait_left_ms || -1, context.signal);
     return this.waits.retry(
-      () => this.#tryPrewrite(request, context, patience),
+      () => this.#tryPrewrite(request, context, waitOptions),
       (error) => ({ errors: [error] }),
     );
   }
 
-  #tryPrewrite(request: kvrpcpb.PrewriteRequest, context: RegionContext, patience: Patience): Promise<Tried<Prewritten>> {
+  #tryPrewrite(request: kvrpcpb.PrewriteRequest, context: RegionContext, waitOptions: WaitOptions): Promise<Tried<Prewritten>> {
     const { start_version: startTs, mutations } = request;
     const choosesTs = request.use_async_commit || request.try_one_pc;
     return this.#commands.run(context, mutations, async (acting, states) => {
@@ -266,7 +266,8 @@ export class Transactions {
         acting.changes,
       );
       // A request that is refused, or that repeats a commit, writes nothing and so has nothing to wait for.
-      const blocked = acting.changes.writes.length === 0 ? this.#ranges.withdraw(startTs) : this.#ranges.admit(startTs, unlocked, patience);
+      const blocked =
+        acting.changes.writes.length === 0 ? this.#ranges.withdraw(startTs) : this.#ranges.admit(startTs, unlocked, waitOptions);
       if (blocked !== null) return nothing(acting, { answer: { errors: [blocked.error] }, waiting: blocked.waiting });
       if (done.memoryLocks.length > 0) acting.hold(done.memoryLocks);
       return { answer: { errors: done.errors, min_commit_ts: done.minCommitTs, one_pc_commit_ts: done.onePcCommitTs }, waiting: null };
@@ -433,10 +434,10 @@ export class Transactions {
     const regionId = region.id;
     if (this.leads.isSynced(regionId, term)) return;
     this.leads.ensure(region, term);
-    const patience = new AbortController();
+    const timeout = new AbortController();
     const { clock, syncWaitMs = 2000 } = this.#options;
-    await Promise.race([this.leads.synced(regionId, term), clock.sleep(syncWaitMs, patience.signal).catch(() => {})]);
-    patience.abort();
+    await Promise.race([this.leads.synced(regionId, term), clock.sleep(syncWaitMs, timeout.signal).catch(() => {})]);
+    timeout.abort();
     if (!this.leads.isSynced(regionId, term))
       throw new RegionError({ kind: "maxTimestampNotSynced" }, `region ${regionId} has no timestamp of its new term yet`);
   }

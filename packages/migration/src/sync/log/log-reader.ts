@@ -6,7 +6,7 @@
  *             └ too large to hold: its outcome is looked up in the log, and the rest passes or is left out
  */
 
-import { type Logger, ownTurnOf, type World } from "@skein/base";
+import { type Logger, type World, yieldInOrder } from "@skein/base";
 import {
   type BinlogEvent,
   compareBinlogFiles,
@@ -211,7 +211,7 @@ export class LogReader {
       // Most events are handled synchronously, and awaiting each would double their cost.
       const work = this.#handleOne(event, signal);
       if (work !== null) await work;
-      if (this.#endsTurn(event)) await ownTurnOf(this.#options.clock);
+      if (this.#endsTurn(event)) await yieldInOrder(this.#options.clock);
       if (event.endsTransaction) {
         progress.transactions++;
         this.#transaction = null;
@@ -362,7 +362,7 @@ export class LogReader {
     for (const event of transaction.held) {
       const work = outline.isKept(++number) ? this.#applyRows(event, number, transaction, signal) : null;
       if (work !== null) await work;
-      if (this.#endsTurn(event)) await ownTurnOf(this.#options.clock);
+      if (this.#endsTurn(event)) await yieldInOrder(this.#options.clock);
     }
   }
 
@@ -406,7 +406,7 @@ export class LogReader {
     }
     for await (const { event: rows, mayBeUndone } of known?.rows ?? history.preparedRows(xid, at.start, signal)) {
       await this.#applyRows(rows, transaction.outline.addRows(mayBeUndone), transaction, signal, at);
-      if (this.#endsTurn(rows)) await ownTurnOf(this.#options.clock);
+      if (this.#endsTurn(rows)) await yieldInOrder(this.#options.clock);
     }
   }
 

@@ -8,7 +8,7 @@
  * once record their position in the same transaction.
  */
 
-import { ownTurnOf, type World } from "@skein/base";
+import { type World, yieldInOrder } from "@skein/base";
 import { type Connection, type Position, quoteTable, type Row } from "@skein/mysql";
 import { dmErrors } from "../../errors.ts";
 import type { SourceShards } from "../../shard/source-shards.ts";
@@ -294,7 +294,7 @@ export class Applier {
 
   async #apply(batch: Batch): Promise<void> {
     const { limits, world, shards, signal } = this.#options;
-    if (batch.changes.changeCount >= ownTurnChangesMin) await ownTurnOf(world.clock);
+    if (batch.changes.changeCount >= ownTurnChangesMin) await yieldInOrder(world.clock);
     const lanes = planBatch(batch.changes, limits);
     if (lanes.length === 0) return;
     await world.faults.at("sync:batch");
@@ -329,7 +329,7 @@ export class Applier {
       rows += lane.rowCount;
       if (rows < turnRowsMax) continue;
       rows = 0;
-      await ownTurnOf(world.clock);
+      await yieldInOrder(world.clock);
     }
     const results = await Promise.allSettled(running);
     const failed = results.find((result) => result.status === "rejected");

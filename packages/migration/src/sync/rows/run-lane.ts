@@ -1,6 +1,6 @@
 /** A lane and its checkpoint as one transaction of the target. */
 
-import { ownTurnOf, type World } from "@skein/base";
+import { type World, yieldInOrder } from "@skein/base";
 import { type ByteString, type Connection, type ExecuteResult, MysqlServerError, type ResultSet } from "@skein/mysql";
 import type { OnAnswers } from "../../target/swallowed-kills.ts";
 import type { Target, TransactionBody, TransactionOptions } from "../../target/target.ts";
@@ -123,6 +123,6 @@ function failIn(statements: readonly ByteString[]): (error: unknown) => never {
 
 /** From a socket's callback, the first turn can begin before any timer has run. */
 async function afterTimers(clock: Pick<World["clock"], "afterTurn">): Promise<void> {
-  await ownTurnOf(clock);
-  await ownTurnOf(clock);
+  await yieldInOrder(clock);
+  await yieldInOrder(clock);
 }

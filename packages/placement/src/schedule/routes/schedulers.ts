@@ -14,8 +14,8 @@ import {
   unknownItem,
 } from "../core/schedulers/definition.ts";
 import { definitionNamed, definitionOfType, witnessSchedulers } from "../core/schedulers/definitions.ts";
+import { isPaused } from "../core/schedulers/runs.ts";
 import { shuffleRoles } from "../core/schedulers/shuffle-region.ts";
-import { isPaused } from "../core/schedulers/turns.ts";
 import { timeJson } from "../json.ts";
 import { addScheduler, notFoundText, pauseScheduler, removeScheduler, removeStore, schedulerOf, setConfig } from "../scheduler-admin.ts";
 import type { SchedulingState } from "../state.ts";

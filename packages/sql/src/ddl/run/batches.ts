@@ -1,5 +1,5 @@
 /** Works through a key space in short transactions that give way to those of users. */
-import { turnOf, type World } from "@skein/base";
+import { type World, yieldToEventLoop } from "@skein/base";
 import { type KeyRange, type KeySpace, keyAfter, type Pair, prefixRange } from "@skein/expression";
 import type { ByteString } from "@skein/mysql";
 import { decodeRecord, encodeRecord } from "../../catalog/records.ts";
@@ -36,7 +36,7 @@ export async function* inBatches<T>(space: KeySpace, options: BatchOptions, work
   let limit = batchPairsMax / 8;
   let advancedAtMs = clock.monotonicMs();
   for (;;) {
-    await turnOf(clock);
+    await yieldToEventLoop(clock);
     options.signal.throwIfAborted();
     try {
       const batch = await runBatch(range, limit, options, work);

@@ -1,5 +1,5 @@
 /** Writes are buffered until the commit. Timestamps are fetched only when a read or a lock needs one. */
-import { assert, mergeRanges, type RangeMode, RangeSet, rangeOfKey, turnOf, type World } from "@skein/base";
+import { assert, mergeRanges, type RangeMode, RangeSet, rangeOfKey, type World, yieldToEventLoop } from "@skein/base";
 import { isIndexKey, type KeyRange, keyAfter } from "@skein/expression";
 import { type Coordinator, failedKeyOf, type KvClient, kvErrors, type Mutation } from "@skein/kvclient";
 import type { ByteString } from "@skein/mysql";
@@ -327,7 +327,7 @@ export class RegionTransaction implements Transaction {
       const { key, value } = write;
       const op = operationOf(write, this.#isOptimistic);
       mutations.push({ op, key: bytesOf(key), value: value === null ? noBytes : bytesOf(value), isLocked: held.has(key) });
-      if (mutations.length % keysPerTurn === 0) await turnOf(this.#tools.world.clock);
+      if (mutations.length % keysPerTurn === 0) await yieldToEventLoop(this.#tools.world.clock);
     }
     for (const key of this.#isOptimistic ? this.#lockedAtCommit : held.keys()) {
       const isWritten = this.#writes.get(key)?.isKept === false;

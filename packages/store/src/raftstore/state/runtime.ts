@@ -1,6 +1,6 @@
 /** Shared by every layer: the world, the disk, the store's identity, and the owner of its background work. */
 
-import { assert, turnOf, type World } from "@skein/base";
+import { assert, type World, yieldToEventLoop } from "@skein/base";
 import type { Engine } from "../../engine/engine.ts";
 import type { RaftLogStore } from "../../raftlog/raft-log-store.ts";
 import { failureOf } from "../errors.ts";
@@ -95,7 +95,7 @@ export class Runtime {
   }
 
   turnEnd(): Promise<void> {
-    return turnOf(this.world.clock);
+    return yieldToEventLoop(this.world.clock);
   }
 
   fatal(cause: unknown): void {

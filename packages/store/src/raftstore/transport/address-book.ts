@@ -22,7 +22,7 @@ export interface AddressBookOptions {
 type Answer = { readonly address: string | null } | null;
 
 /** How long to wait for the placement driver before using the last known address. */
-const patienceMs = 1_000;
+const timeoutMs = 1_000;
 const againMs = 2_000;
 
 export class AddressBook implements Disposable {
@@ -43,7 +43,7 @@ export class AddressBook implements Disposable {
     if (known === null) return this.#learn(storeId, await this.#options.ask(storeId));
     if (this.#unconfirmed.has(storeId)) return known;
     const answer = this.#answer(storeId);
-    const inTime = await Promise.race([answer, this.#world.clock.sleep(patienceMs).then(() => null)]);
+    const inTime = await Promise.race([answer, this.#world.clock.sleep(timeoutMs).then(() => null)]);
     if (inTime !== null) return this.#learn(storeId, inTime.address);
     if (!this.#unconfirmed.has(storeId)) void this.#confirm(storeId, known, answer);
     return known;

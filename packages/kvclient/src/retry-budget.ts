@@ -26,7 +26,7 @@ export type BackoffKind = keyof typeof curves;
 /** One call over many regions may meet as many splits. */
 const immediateMax = 64;
 
-export class Patience {
+export class RetryBudget {
   private readonly world: World;
   private readonly what: string;
   private budgetMs: number;
@@ -48,12 +48,12 @@ export class Patience {
   }
 
   /** Whether its signal has aborted: nothing more is to be sent. */
-  get isOver(): boolean {
+  get isAborted(): boolean {
     return this.signal.aborted;
   }
 
   /** Throws the signal's reason when that has aborted. */
-  mustGoOn(): void {
+  throwIfAborted(): void {
     this.signal.throwIfAborted();
   }
 

@@ -1,6 +1,6 @@
-/** The master of all pages, on the control node: a page changes hands for one node at a time, in the order of asking. */
-export class Turns<Waiter> {
-  /** By page. It is the turn of the first. */
+/** The control node's lock on each page that moves between nodes. It is granted to one node at a time, in the order of asking. */
+export class TransferLocks<Waiter> {
+  /** By page. The first holds the lock. */
   readonly queues = new Map<number, Waiter[]>();
 
   /** False if the waiter has been queued. */
@@ -15,7 +15,7 @@ export class Turns<Waiter> {
     return !this.queues.has(page);
   }
 
-  /** Returns whose turn it is now. */
+  /** Releases the lock and returns its next holder. */
   end(page: number): Waiter | undefined {
     const queue = this.queues.get(page);
     queue?.shift();

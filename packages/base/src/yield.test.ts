@@ -1,9 +1,9 @@
 import { expect, test } from "vitest";
-import { ownTurnOf, turnOf } from "./turn.ts";
 import { nodeClock } from "./world/node-world.ts";
+import { yieldInOrder, yieldToEventLoop } from "./yield.ts";
 
 /** The slices of three busy tasks, grouped by turn of the event loop. */
-async function slicesByTurn(pause: typeof turnOf): Promise<string[]> {
+async function slicesByTurn(pause: typeof yieldToEventLoop): Promise<string[]> {
   const turns = [""];
   let isDone = false;
   const count = () => {
@@ -23,9 +23,9 @@ async function slicesByTurn(pause: typeof turnOf): Promise<string[]> {
 }
 
 test("tasks that wait for the next turn all continue in it", async () => {
-  expect(await slicesByTurn(turnOf)).toEqual(["abc", "abc"]);
+  expect(await slicesByTurn(yieldToEventLoop)).toEqual(["abc", "abc"]);
 });
 
 test("tasks that wait for a turn of their own continue one by one, in order", async () => {
-  expect(await slicesByTurn(ownTurnOf)).toEqual(["a", "b", "c", "a", "b", "c"]);
+  expect(await slicesByTurn(yieldInOrder)).toEqual(["a", "b", "c", "a", "b", "c"]);
 });

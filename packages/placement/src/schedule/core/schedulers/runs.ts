@@ -1,5 +1,5 @@
 /**
- * A running scheduler and its turns.
+ * Creates and runs schedulers.
  *
  * A scheduler that found work runs again at once; one that found none waits a third longer each time, up to its longest interval.
  */
@@ -53,7 +53,7 @@ export function isPaused(scheduler: Scheduler, nowMs: number): boolean {
   return nowMs < scheduler.resumeAtMs;
 }
 
-/** Runs one turn. The controller accepts or rejects its proposals, and `noteTurn` records the outcome. */
+/** Runs it once. The controller accepts or rejects its proposals, and `recordRun` records the outcome. */
 export function runScheduler(scheduler: Scheduler, context: ScheduleContext, hot: HotCache, buckets: HotBuckets): ScheduleResult {
   if (context.schedule.haltScheduling) return idle("scheduling is halted");
   // Detection continues even when the limit on leader transfers is reached.
@@ -77,7 +77,7 @@ function limitFor(context: ScheduleContext, kind: LimitedKind): number {
   }
 }
 
-export function noteTurn(scheduler: Scheduler, result: ScheduleResult, addedCount: number, nowMs: number): void {
+export function recordRun(scheduler: Scheduler, result: ScheduleResult, addedCount: number, nowMs: number): void {
   scheduler.summary = result.summary;
   scheduler.lastRunMs = nowMs;
   scheduler.intervalMs = addedCount > 0 ? shortestMs : Math.min(longestMs, scheduler.intervalMs * 1.3);

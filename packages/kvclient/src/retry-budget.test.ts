@@ -1,7 +1,7 @@
 import { Simulation } from "@skein/sim";
 import { expect, test } from "vitest";
 import { kvErrors } from "./errors.ts";
-import { Patience } from "./patience.ts";
+import { RetryBudget } from "./retry-budget.ts";
 
 const signal = new AbortController().signal;
 
@@ -10,12 +10,12 @@ test("each kind of backoff grows independently until the budget is spent", async
   const waits: number[] = [];
   const world = simulation.world("client");
   const work = async () => {
-    const patience = new Patience(world, "a look", 5000, signal);
+    const budget = new RetryBudget(world, "a look", 5000, signal);
     const started = world.clock.monotonicMs();
     const outcome = (async () => {
       for (;;) {
         const before = world.clock.monotonicMs();
-        await patience.wait("lock", "it is locked");
+        await budget.wait("lock", "it is locked");
         waits.push(world.clock.monotonicMs() - before);
       }
     })();
@@ -32,9 +32,9 @@ test("immediate retries back off occasionally", async () => {
   const simulation = new Simulation({ seed: 1 });
   const world = simulation.world("client");
   const work = async () => {
-    const patience = new Patience(world, "a look", 100, signal);
+    const budget = new RetryBudget(world, "a look", 100, signal);
     const outcome = (async () => {
-      for (;;) await patience.again("they do not agree");
+      for (;;) await budget.again("they do not agree");
     })();
     await expect(outcome).rejects.toMatchObject({ code: kvErrors.timedOut.code });
   };
@@ -46,10 +46,10 @@ test("a wait ends with its signal", async () => {
   const controller = new AbortController();
   const world = simulation.world("client");
   const work = async () => {
-    const patience = new Patience(world, "a look", 100_000, controller.signal);
+    const budget = new RetryBudget(world, "a look", 100_000, controller.signal);
     world.clock.timer(1, () => controller.abort(new Error("closed")));
-    await expect(patience.wait("busy", "busy", 50_000)).rejects.toThrow("closed");
-    await expect(patience.wait("busy", "busy")).rejects.toThrow("closed");
+    await expect(budget.wait("busy", "busy", 50_000)).rejects.toThrow("closed");
+    await expect(budget.wait("busy", "busy")).rejects.toThrow("closed");
   };
   await simulation.complete(work());
 });
