@@ -58,7 +58,7 @@ export const storeErrors = {
   idleOptions: server(
     72308,
     (file: string, keys: string) => `${file}: ignored by this store: ${keys}`,
-    "Nothing needs to be done. docs/region-store/configuration.md describes what this store does instead.",
+    "Nothing needs to be done. docs/region-store/keys.md lists the keys that have an effect.",
   ),
   /** A checksum failed, so reads from there could return wrong data. */
   dataDamaged: server(

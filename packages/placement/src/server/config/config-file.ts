@@ -36,13 +36,43 @@ import {
 } from "./core/json-form.ts";
 import { unsupportedSecurityKeys } from "./security-keys.ts";
 
-/** Keys of the process itself. */
-const processKeys = `client-urls peer-urls advertise-client-urls advertise-peer-urls name data-dir force-new-cluster initial-cluster
-  initial-cluster-state initial-cluster-token join lease tso-save-interval tso-update-physical-interval cluster-version quota-backend-bytes
-  auto-compaction-mode auto-compaction-retention-v2 auto-compaction-retention tick-interval election-interval max-request-bytes log.level
-  log.format log.file.filename log.file.max-size log.file.max-days log.file.max-backups
-  security.cacert-path security.cert-path security.key-path security.cert-allowed-cn
-  security.tls-transition security.trusted-network replication-mode.replication-mode`.split(/\s+/);
+/** Keys of the process itself, with their meanings for docs/region-store/keys.md. */
+export const processKeys: Readonly<Record<string, string>> = {
+  name: "the name of this member",
+  "data-dir": "the folder for metadata and regions",
+  "client-urls": "the URLs to listen on for gRPC and HTTP",
+  "advertise-client-urls": "the URLs that clients connect to; by default `client-urls`",
+  "peer-urls": "the URLs to listen on for other members",
+  "advertise-peer-urls": "the URLs that other members connect to; by default `peer-urls`",
+  "initial-cluster": "the members of a new cluster, as `name=peer URL,…`; by default this one alone",
+  "initial-cluster-state": "`new` or `existing`, for etcd",
+  "initial-cluster-token": "the name by which etcd tells new clusters apart",
+  join: "the client URLs of a running cluster to join",
+  "force-new-cluster": "starts a cluster of one member from this member's data",
+  lease: "seconds of the leader's lease, and so about how long there are no timestamps after it fails",
+  "tso-save-interval": "how far ahead the limit of timestamps is saved; by default `lease`",
+  "tso-update-physical-interval": "how often the time in timestamps advances",
+  "cluster-version": "stores of an incompatible version are refused; it rises with the oldest store",
+  "quota-backend-bytes": "the largest size of etcd's database",
+  "auto-compaction-mode": "how etcd discards its history: `periodic` or `revision`",
+  "auto-compaction-retention-v2": "how much history etcd keeps",
+  "tick-interval": "the time between etcd's heartbeats",
+  "election-interval": "etcd's election timeout",
+  "max-request-bytes": "the largest write to the metadata",
+  "log.level": "the lowest level that is logged",
+  "log.format": "the format of log lines",
+  "log.file.filename": "the log file; empty for standard error",
+  "log.file.max-size": "MiB at which the log file is rotated; 512 by default",
+  "log.file.max-days": "days after which rotated logs are deleted; 0 for no limit",
+  "log.file.max-backups": "rotated logs that are kept; 0 for no limit",
+  "security.cacert-path": "the CA certificates for mutual [TLS](../security.md), on the client and the peer port",
+  "security.cert-path": "this member's certificate",
+  "security.key-path": "its private key",
+  "security.cert-allowed-cn": "the common names that may connect; empty for all",
+  "security.tls-transition": "the step of a switch to or from TLS: `allow`, `prefer` or `off`",
+  "security.trusted-network": "without TLS, serves callers on other machines too",
+  "replication-mode.replication-mode": "`majority`, or `dr-auto-sync` for [two data centres](two-data-centres.md)",
+};
 /** Upstream PD's keys and sections that have no effect here. */
 const harmless = `enable-grpc-gateway max-concurrent-tso-proxy-streamings tso-proxy-recv-from-client-timeout enable-prevote
   namespace-classifier log.disable-timestamp log.file.log-rotate log.file.compression log.development log.disable-caller
@@ -57,14 +87,15 @@ const unsupported = {
 };
 /** Tables with user-defined keys. */
 const openTables = ["labels", "label-property", "schedule.store-limit"];
-const sections: readonly (readonly [string, SectionForm])[] = [
+export const sections: readonly (readonly [string, SectionForm])[] = [
   ["schedule", scheduleForm],
   ["replication", replicationForm],
   ["pd-server", pdServerForm],
   ["replication-mode.dr-auto-sync", drAutoSyncForm],
 ];
 const currentKeys = [
-  ...processKeys,
+  ...Object.keys(processKeys),
+  "auto-compaction-retention",
   ...openTables,
   ...sections.flatMap(([section, form]) => Object.keys(form.items).map((key) => `${section}.${key}`)),
 ];

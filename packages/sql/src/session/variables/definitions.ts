@@ -2,7 +2,7 @@
 import { checkTimeZone, collationNamed, collationOfCharset, defaultCollationName } from "@skein/expression";
 import { authPlugins } from "../../accounts/passwords.ts";
 import { sessionErrors } from "../errors.ts";
-import { choice, fixed, flag, global, hint, integer, readOnly, session, text, unsignedMax, type Variable } from "./kinds.ts";
+import { about, choice, fixed, flag, global, hint, integer, readOnly, session, text, unsignedMax, type Variable } from "./kinds.ts";
 import { defaultSqlMode, normalizeSqlMode } from "./sql-mode.ts";
 
 export const releaseVersion = "v8.5.0";
@@ -52,33 +52,48 @@ const settable = {
   collation_server: collation,
   connect_timeout: global(seconds(10)),
   cte_max_recursion_depth: integer(1000, 0, 2 ** 32 - 1),
-  default_authentication_plugin: global(choice(authPlugins)),
+  default_authentication_plugin: about("for new accounts; also `caching_sha2_password`", global(choice(authPlugins))),
   foreign_key_checks: flag(true),
   group_concat_max_len: integer(1024, 4, unsignedMax),
   innodb_lock_wait_timeout: integer(50, 1, 3600),
   interactive_timeout: seconds(28_800),
   last_insert_id: session(integer(0, 0, unsignedMax)),
   local_infile: global(flag(true)),
-  lock_wait_timeout: integer(3600, 1, Math.floor(timerMsMax / 1000)),
-  max_allowed_packet: global(integer(64 * mebibyte, 1024, 256 * mebibyte)),
-  max_connections: global(integer(4000, 1, 100_000)),
+  lock_wait_timeout: about(
+    "seconds that a statement waits for a schema change, `LOCK TABLES` or other large statements",
+    integer(3600, 1, Math.floor(timerMsMax / 1000)),
+  ),
+  max_allowed_packet: about("at most 256 MiB", global(integer(64 * mebibyte, 1024, 256 * mebibyte))),
+  max_connections: about("for each server, plus one for an account with SUPER", global(integer(4000, 1, 100_000))),
   max_error_count: integer(1024, 0, 65_535),
   max_execution_time: integer(0, 0, timerMsMax),
   max_prepared_stmt_count: global(integer(16_382, 0, 1_048_576)),
   net_read_timeout: seconds(30),
   net_write_timeout: seconds(60),
   require_secure_transport: global(flag(false)),
-  sql_mode: text(defaultSqlMode, normalizeSqlMode),
+  sql_mode: about(
+    "`PAD_CHAR_TO_FULL_LENGTH`, and a date that needs `ALLOW_INVALID_DATES`, fail with error 1235",
+    text(defaultSqlMode, normalizeSqlMode),
+  ),
   sql_notes: flag(true),
   sql_select_limit: integer(unsignedMax, 0, unsignedMax),
-  tidb_idle_transaction_timeout: integer(0, 0, 31_536_000),
-  tidb_mem_quota_query: integer(64 * mebibyte, 1024, 1024 * mebibyte),
-  tidb_slow_log_threshold: integer(300, 0, timerMsMax),
-  tidb_snapshot: session({ ...matching("", /^\d{0,19}$/), isNullable: true }),
-  tidb_txn_mode: choice(["pessimistic", "optimistic"]),
-  time_zone: timeZone,
+  tidb_idle_transaction_timeout: about(
+    "seconds that replace `wait_timeout` inside a transaction, so that a stuck client loses its locks; 0 turns it off",
+    integer(0, 0, 31_536_000),
+  ),
+  tidb_mem_quota_query: about("bytes that a statement may hold before it spills to disk", integer(64 * mebibyte, 1024, 1024 * mebibyte)),
+  tidb_slow_log_threshold: about("milliseconds; overrides `log.slow-threshold`", integer(300, 0, timerMsMax)),
+  tidb_snapshot: about(
+    "reads as of a Position from `SHOW MASTER STATUS` on the same server; commits the open transaction",
+    session({ ...matching("", /^\d{0,19}$/), isNullable: true }),
+  ),
+  tidb_txn_mode: about("`optimistic` detects conflicts at COMMIT instead of taking locks", choice(["pessimistic", "optimistic"])),
+  time_zone: about("`SYSTEM` is always UTC; names such as `Europe/Berlin` need no tables", timeZone),
   timestamp: session(matching("0", /^\d{1,10}(\.\d{1,6})?$/)),
-  transaction_isolation: choice(["REPEATABLE-READ", "READ-COMMITTED", "READ-UNCOMMITTED", "SERIALIZABLE"]),
+  transaction_isolation: about(
+    "`READ-UNCOMMITTED` works like `READ-COMMITTED`; `SET @@transaction_isolation` lasts for the next transaction",
+    choice(["REPEATABLE-READ", "READ-COMMITTED", "READ-UNCOMMITTED", "SERIALIZABLE"]),
+  ),
   transaction_read_only: flag(false),
   wait_timeout: seconds(28_800),
 };

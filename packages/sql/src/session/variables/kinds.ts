@@ -14,6 +14,8 @@ export interface Variable {
   readonly isNullable?: boolean;
   /** Validates and normalizes a new value. Read-only variables lack it. */
   readonly accept?: Accept;
+  /** How it differs from MySQL, for docs/sql/keys.md. */
+  readonly about?: string;
 }
 
 type Accept = (value: string, name: string, warn: Warn) => string;
@@ -22,6 +24,7 @@ type Settable = Variable & { readonly accept: Accept };
 export const unsignedMax = 2n ** 64n - 1n;
 
 export const text = (initial: string, accept: Accept): Settable => ({ type: "text", initial, accept });
+export const about = (meaning: string, variable: Variable): Variable => ({ ...variable, about: meaning });
 export const global = (variable: Variable): Variable => ({ ...variable, scope: "global" });
 export const session = (variable: Variable): Variable => ({ ...variable, scope: "session" });
 
@@ -68,7 +71,7 @@ export function fixed(variable: Settable): Variable {
     if (variable.accept(value, name, warn) !== variable.initial) throw notSupported(`${name} = ${value}`);
     return variable.initial;
   };
-  return { ...variable, accept };
+  return { ...variable, accept, about: "any other value fails with error 1235" };
 }
 
 /** A hint that tools send and that cannot change a result. Changing it gives a warning. */
@@ -78,5 +81,5 @@ export function hint(variable: Settable): Variable {
     if (accepted !== variable.initial) warn(sessionErrors.noEffect(name));
     return accepted;
   };
-  return { ...variable, accept };
+  return { ...variable, accept, about: "has no effect; changing it gives a warning" };
 }
