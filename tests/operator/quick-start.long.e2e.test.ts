@@ -1,13 +1,13 @@
 /** Follows docs/operator/quick-start.md word for word, except for the databases' addresses. */
-import { cp, readFile } from "node:fs/promises";
+import { cp } from "node:fs/promises";
 import { join } from "node:path";
 import { nodeWorld } from "@skein/base";
 import { checkoutFolder, startMariadb } from "@skein/servers";
 import { expect, test, vi } from "vitest";
+import { codeBlocks } from "../support/manual.ts";
 import { startTestHosts } from "./hosts/test-hosts.ts";
 
-const page = await readFile(join(checkoutFolder, "docs/operator/quick-start.md"), "utf8");
-const [build = "", ...lines] = [...page.matchAll(/```sh\n(.*?)\n```/gs)].flatMap(([, block = ""]) => block.split("\n"));
+const [build = "", ...lines] = codeBlocks("docs/operator/quick-start.md", "sh").flatMap((block) => block.split("\n"));
 const patiently = { timeout: 180_000, interval: 500 };
 
 test("the runbook leads to a migration that survives the loss of its host", { timeout: 1_200_000 }, async () => {

@@ -1,9 +1,9 @@
-import { readFile } from "node:fs/promises";
 import { join } from "node:path";
 import { nodeWorld } from "@skein/base";
 import { checkoutFolder } from "@skein/servers";
 import { createConnection } from "mysql2/promise";
 import { expect, onTestFinished, test } from "vitest";
+import { codeBlocks } from "../support/manual.ts";
 
 const world = nodeWorld();
 const playground = [join(checkoutFolder, "packages/cli/src/main.ts"), "playground"];
@@ -42,8 +42,7 @@ async function connect(port = 0) {
 test("the quick start works, and outlives a store, a killed SQL server and a restart in mid-transaction", async () => {
   const ports = await startPlayground();
   const [first, second, idle] = [await connect(ports[0]), await connect(ports[1]), await connect(ports[1])];
-  const page = await readFile(join(checkoutFolder, "docs/sql/quick-start.md"), "utf8");
-  await first.run(/```sql\n(.*?)```/s.exec(page)?.[1] ?? "");
+  await first.run(codeBlocks("docs/sql/quick-start.md", "sql").join("\n"));
   expect(await first.run("SELECT GET_LOCK('job', 60)")).toEqual([[1]]);
   expect(await second.run("SELECT GET_LOCK('job', 0), GET_LOCK('job', 0.1)")).toEqual([[0, 0]]);
 

@@ -79,6 +79,7 @@ export const shards: readonly Shard[] = [
     "tests/migration/upgrade": 90,
   }),
   longFiles("the SQL server", {
+    "tests/quick-starts": 95,
     "tests/sql/drivers/applications": 109,
     "tests/sql/huge-input": 90,
     "tests/sql/isolation/failures": 346,
