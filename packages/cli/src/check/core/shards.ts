@@ -96,6 +96,7 @@ export const shards: readonly Shard[] = [
     "tests/shared-disk/namespaces": 134,
     "tests/shared-disk/network-split": 90,
     "tests/shared-disk/playground": 90,
+    "tests/shared-disk/quick-start": 254, // not measured; it does about as much as add-node-command
   }),
   withSeeds("new seeds: simulations of the shared-disk cluster", ["simulation"], 2, ["packages/shared-disk/"]),
   withSeeds("new seeds: all other simulations and unit tests", ["unit", "simulation"], 3, [
