@@ -72,6 +72,11 @@ test("the archive and the npm package contain the manual", async () => {
       expect(await readFile(join(root, page), "utf8")).toMatch(/^# /);
 });
 
+test("the archive explains the errors of every system", async () => {
+  const { code, stdout } = await world.processes.run(...onHost("skein/skein", ["explain", "-11901", "1205", "80203"]));
+  expect([code, stdout.match(/^-?\d+/gm)]).toEqual([0, ["-11901", "1205", "80203"]]);
+});
+
 test("a server names a missing etcd before it joins, and a data folder that it cannot create", async () => {
   const url = async () => `http://127.0.0.1:${await freePort(world)}`;
   const start = async (...args: string[]) =>
