@@ -537,8 +537,8 @@ test("a host that wakes up after it was expelled begins no write but heartbeats,
 /** As an operator would, repeating a step that failed. */
 async function insist(cluster: SimulatedCluster, step: () => Promise<string>): Promise<void> {
   if (/(DCRDISK|execute) success/.test(await step())) return;
-  await bringUp(cluster, [0, 1]);
-  // The successor of a killed CSS goes on with an order that was stored, and may have completed it by now.
+  // The successor of a killed CSS goes on with an order that was stored, and may complete it meanwhile.
+  await bringUp(cluster, [0, 1], 2);
   let answer = await step();
   for (let seconds = 0; seconds < 10 && answer.includes("[-1089]"); seconds++) answer = await cluster.pass(1).then(step);
   if (answer.includes("DCR holds no new node")) expect(await cluster.monitor("show config")).toContain("DSC2");

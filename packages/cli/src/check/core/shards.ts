@@ -98,6 +98,7 @@ export const shards: readonly Shard[] = [
     "tests/shared-disk/playground": 90,
     "tests/shared-disk/quick-start": 254, // not measured; it does about as much as add-node-command
   }),
+  // `dmserver.simulation.test.ts` alone takes 12 minutes, because it kills a process at every write.
   withSeeds("new seeds: simulations of the shared-disk cluster", ["simulation"], 2, ["packages/shared-disk/"]),
   withSeeds("new seeds: all other simulations and unit tests", ["unit", "simulation"], 3, [
     ...["expression", "kvclient", "migration", "operator", "placement", "raft", "sim", "sql", "store"].map((name) => `packages/${name}/`),

@@ -63,12 +63,19 @@ export async function simulatedDatabase({ isArchiving = false, ...options }: Clu
   };
 }
 
-/** All that an operator does is to start what is not running. */
-export async function bringUp(cluster: SimulatedCluster, seqnos: readonly number[]): Promise<void> {
+/** All that an operator does is to start what is not running. The node `joiner` may be a member that has yet to be started. */
+export async function bringUp(cluster: SimulatedCluster, seqnos: readonly number[], joiner?: number): Promise<void> {
+  const isWell = (why: string) =>
+    why.includes("All nodes are OK") ||
+    (joiner !== undefined &&
+      why
+        .match(/^\w+(?=: )/gm)
+        ?.sort()
+        .join() === namesOf([joiner]).toSorted().join());
   const isReady = (seqno: number) => cluster.process(`DSC${seqno}`).output().includes("SYSTEM IS READY");
   const missing = () => namesOf(seqnos).filter((name) => !cluster.running().includes(name));
   const isWhole = () => missing().length === 0 && seqnos.every(isReady);
-  for (let attempts = 0; !(isWhole() && (await cluster.monitor("why")).includes("All nodes are OK") && isWhole()); attempts++) {
+  for (let attempts = 0; !(isWhole() && isWell(await cluster.monitor("why")) && isWhole()); attempts++) {
     assert(attempts < 600, cluster.transcript());
     cluster.start(...missing());
     await cluster.pass(0.2);
