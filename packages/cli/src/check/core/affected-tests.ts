@@ -31,6 +31,7 @@ const usedByAll = /^[^/]+(?<!\.md)$|\/package\.json$|^bin\/(run|node\.sh)$|^pack
 const useOnlyNamedPaths: ReadonlySet<string> = new Set([
   "bin/tikv-server.ts",
   "packages/base/src/world/build.ts",
+  "packages/cli/src/explain/explain-command.ts",
   "packages/cli/src/release.ts",
   "packages/dashboard/src/page/build-page.ts",
   "packages/servers/src/program.ts",
