@@ -7,7 +7,7 @@ import { pdComponents } from "../../packages/placement/src/server/components.ts"
 import { type ApiOptions, processRoutes } from "../../packages/placement/src/server/http-api.ts";
 import { readSources, root } from "../house/files.ts";
 
-const sources = readSources(/^packages\/(dashboard|metastore|migration|placement|sql|store)\/src\/(?!.*testing\/).*(?<!\.test)\.ts$/);
+const sources = readSources(/^packages\/(?!cli|operator|shared-disk|servers|sim|base|rpc)[^/]+\/src\/(?!.*testing\/).*(?<!\.test)\.ts$/);
 
 /** As `METHOD /path`, with `1` for each parameter. */
 export function httpRoutes(): string[] {
