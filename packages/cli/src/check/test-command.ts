@@ -100,7 +100,7 @@ async function runSuites(context: CommandContext, { suites, isLong, isWhole }: R
     if (counts.passed + counts.failed + counts.notRun.length === 0 && !isWhole) continue;
     io.out(`${suite.name.padEnd(12)} ${counts.failed === 0 ? "ok    " : "FAILED"} ${describe(counts)} (${(ms / 1000).toFixed(1)} s)`);
     if (counts.failed > 0) await showFailure(world, io, counts, logFile);
-    const log = await logEnd(world, logFile, Number.POSITIVE_INFINITY);
+    const log = await readLog(world, logFile);
     suiteTimes.push({ name: suite.name, ms });
     fileTimes.push(...finishedFiles(log).map((file) => ({ name: file.path, ms: file.ms })));
     notRun.push(...leftOut(log));
@@ -122,7 +122,7 @@ function reportProgress({ world, io }: CommandContext, name: string, logFile: st
   const startedMs = world.clock.monotonicMs();
   let isOver = false;
   const report = async () => {
-    const files = finishedFiles(await logEnd(world, logFile, Number.POSITIVE_INFINITY));
+    const files = finishedFiles(await readLog(world, logFile));
     const tests = files.reduce((sum, file) => sum + file.tests, 0);
     const failed = files.reduce((sum, file) => sum + file.failed, 0);
     const minutesSoFar = Math.round((world.clock.monotonicMs() - startedMs) / 60_000);
@@ -294,7 +294,7 @@ function testSuite(name: string, project: string, flags: readonly string[], env:
       if ((await context.world.disk.stat(reportFile)) === null)
         return { passed: 0, failed: 1, notRun: [], failedNames: [`${name}: the test runner ended without a report`] };
       const report = Buffer.from(await context.world.disk.readFile(reportFile)).toString("utf8");
-      const log = await logEnd(context.world, logFile, Number.POSITIVE_INFINITY);
+      const log = await readLog(context.world, logFile);
       const counts = countReport(report, checkoutFolder, log);
       // an error outside of any test: the runner fails although all tests passed
       if (!ok && counts.failed === 0 && counts.notRun.length === 0)
@@ -302,4 +302,9 @@ function testSuite(name: string, project: string, flags: readonly string[], env:
       return counts;
     },
   };
+}
+
+/** The whole of it, since the slowest files start first. Empty until the suite has written something. */
+async function readLog({ disk }: CommandContext["world"], path: string): Promise<string> {
+  return (await disk.stat(path)) === null ? "" : Buffer.from(await disk.readFile(path)).toString("utf8");
 }
